@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/testkit"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
@@ -49,7 +50,7 @@ func cellsOfCSV(s *simulation) (cells []shownCell) {
 	s.printAgain("csv-table")
 	columns := s.columns()
 	for column, values := range columns {
-		metric := assess.InColumn(column)
+		metric := lists.ValueOr(lists.Find(assess.Tabled(), func(m **assess.Metric) bool { return (*m).Column() == column }), &assess.Metric{}).Name
 		for i, value := range values {
 			if metric == "" || value == "" || (value == "0" && strings.HasPrefix(metric, "redirects")) {
 				continue
@@ -107,8 +108,8 @@ func inJSON(t *testing.T, text string, c shownCell) (value float64, kind string)
 		}
 	}
 	if json.Unmarshal([]byte(text), &moves) == nil {
-		value, _ = moves[c.system][assess.Column(c.metric)].(float64)
-		bound := regexp.MustCompile(`\b` + assess.Column(c.metric) + `:(\w+)|$`).FindStringSubmatch(moves[c.system]["bounds"].(string))
+		value, _ = moves[c.system][assess.Named(c.metric).Column()].(float64)
+		bound := regexp.MustCompile(`\b` + assess.Named(c.metric).Column() + `:(\w+)|$`).FindStringSubmatch(moves[c.system]["bounds"].(string))
 		return value, strings.ReplaceAll(bound[1], "_", " ")
 	}
 	if err := json.Unmarshal([]byte(text), &all); err != nil {

@@ -1,16 +1,13 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/app/run/rundir"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
-	"slotbench/results"
 	"slotbench/results/report"
 	"slotbench/results/tables"
 )
@@ -19,7 +16,6 @@ import (
 // system of a comparison. In the summary, all have the columns of a run. In the table, a name begins with its folder.
 func reportSystems(p *program, paths []string, table string) error {
 	var rows [][]human.Field
-	columns := output.Rows(report.RunOutput(&results.Record{}), human.Summary)[0]
 	for _, path := range paths {
 		out, err := storedOutput(p, path)
 		if err != nil {
@@ -27,14 +23,12 @@ func reportSystems(p *program, paths []string, table string) error {
 		}
 		for _, row := range output.Rows(out, table) {
 			if table == tables.SheetName {
-				row[0].Value = fmt.Sprint(filepath.Base(path), ": ", row[0].Value)
-				rows = append(rows, row)
-				continue
+				name := human.FieldNamed(row, "name")
+				name.Value = fmt.Sprint(filepath.Base(path), ": ", name.Value)
+			} else {
+				row = tables.Select(tables.RunColumns, row)
 			}
-			rows = append(rows, lists.Map(columns, func(column human.Field) human.Field {
-				column.Value = cmp.Or(lists.Find(row, func(f *human.Field) bool { return f.Name == column.Name }), &human.Field{}).Value
-				return column
-			}))
+			rows = append(rows, row)
 		}
 	}
 	doc := &human.Document{Sections: []human.Section{{Table: &human.Table{Name: table, Data: rows}}}}

@@ -13,7 +13,6 @@
 //
 // Add a row to metric.go, with a function that reads it from a record. Gates, comparisons and the
 // pages of several runs read that table. List it in docs/gates.md too; a test checks that.
-// If it gets a row in the table that leads the reports, list it in table.go.
 package assess
 
 import (
@@ -128,8 +127,8 @@ const unlisted notice.Severity = ""
 func Fill(rec *results.Record) {
 	a := Run(rec)
 	rec.Figures = nil
-	for _, t := range table {
-		if f := a.Figure(t.name); f.Known && (t.name != "outside.throughput" || len(rec.Migrations) > 0) {
+	for _, m := range Tabled() {
+		if f := a.Figure(m.Name); f.Known && (m.Name != "outside.throughput" || len(rec.Migrations) > 0) {
 			rec.Figures = append(rec.Figures, f.stored())
 		}
 	}

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,10 @@ type Metric struct {
 	Title  string // in reports
 	Unit   gate.Unit
 	Higher bool // higher is better; otherwise lower is
+	Place  Place
+	row    string // the title of its row, if that is not Title
+	column string // in CSV, if that is not the name with the unit
+	steady bool   // noise that puts it in doubt makes the run UNSTEADY
 	// Help says in a few words what the metric is. The quantiles of one time
 	// share it.
 	Help string
@@ -25,7 +30,7 @@ type Metric struct {
 	value func(*results.Record) (float64, bool)
 	// harm is not nil for a metric that counts errors or losses.
 	harm     func(*results.Record) harm
-	Hidden   bool     // tables of several runs have no row for the metric
+	Hidden   bool     // comparisons do not test it for a difference
 	Longest  bool     // the metric is a worst case, so every run must keep a limit
 	Synonyms []string // as in gate.Metric
 	// shows reports whether the metric is of interest for a run. The metric
@@ -131,74 +136,108 @@ func (m *Metric) Explained(text string, rec *results.Record) string {
 // Metrics holds all known metrics, in the order in which they are shown.
 var Metrics = buildMetrics()
 
-// buildMetrics returns the table of metrics. Comparisons, gates, their help and
-// the pages of several runs all read it, so a new metric is one row here.
+// buildMetrics returns the table of metrics. Tables, comparisons and gates all read it.
 func buildMetrics() []*Metric {
 	return slices.Concat(
 		[]*Metric{{Name: "throughput", Title: "throughput", Unit: gate.PerSecond, Higher: true, Help: "the peak, or what --rate achieved (ops/s)", value: achievedRate,
-			Synonyms: []string{"ops", "qps", "rps", "rate"}}},
+			Place: MainRow, steady: true, Synonyms: []string{"ops", "qps", "rps", "rate"}}},
 		perQuantile("", "response", "response time", "requests were answered", func(m *Metric, q quantile) {
 			m.queues = true
 			m.latency = func(r *results.Record) results.Latency { return r.Totals.Response }
 			m.histogram = func(r *results.Record) string { return r.Totals.ResponseHDR }
-			m.value = func(r *results.Record) (float64, bool) { return q.of(r.Totals.Response), r.Totals.Response.Count > 0 }
+			switch q.name {
+			case "p50", "p99":
+				m.Place = MainRow
+				m.row = q.name + " latency"
+			case "p99.9", "max":
+				m.Place = Remark
+				m.column = strings.ReplaceAll(q.name, ".", "") + "_us"
+			}
 		}),
 		perQuantile("service.", "service", "service time", "requests were answered", func(m *Metric, q quantile) {
 			m.latency = func(r *results.Record) results.Latency { return r.Totals.Service }
 			m.histogram = func(r *results.Record) string { return r.Totals.ServiceHDR }
-			m.value = func(r *results.Record) (float64, bool) { return q.of(r.Totals.Service), r.Totals.Service.Count > 0 }
 		}),
 		perQuantile("undisturbed.", "undisturbed", "response time while nothing else took this machine's CPUs",
 			"requests were answered while nothing else took this machine's CPUs", func(m *Metric, q quantile) {
 				m.queues = true
 				m.whyNone = (*results.Record).WhyNoUndisturbed
-				m.latency = func(r *results.Record) results.Latency { return r.Undisturbed.Response }
+				m.latency = func(r *results.Record) results.Latency { return cmp.Or(r.Undisturbed, &results.Undisturbed{}).Response }
 				m.histogram = func(r *results.Record) string { return r.Undisturbed.ResponseHDR }
-				m.value = func(r *results.Record) (float64, bool) { return quietLatency(r, q.of) }
 				m.shows = func(r *results.Record) bool {
 					return q.name == "p99" && r.Turns != nil && r.Undisturbed != nil && r.Disturber() != ""
+				}
+				if q.name == "p99" {
+					m.Place = RepeatedRow
+					m.column = "p99_undisturbed_us"
 				}
 			}),
 		perQuantile("delivery.", "delivery", "time until a receiver had read a message (the slowest group)",
 			"messages were delivered", func(m *Metric, q quantile) {
 				m.value = func(r *results.Record) (float64, bool) { return delivery(r, q.of) }
+				if q.name == "p99" {
+					m.Place = PlainRow
+					m.column = "p99_delivery_us"
+				}
 			}),
 		[]*Metric{
 			{Name: "cpu", Title: "server CPU", Unit: gate.CPUMicros, Help: "CPU time of the servers per operation", value: serverCPU,
-				Meaning: "Server CPU is the CPU time that the servers take for an operation."},
-			cpusUsed(), throughputPerCPU(),
-			{Name: "memory", Title: "server memory", Unit: gate.Bytes, Help: "resident memory of all servers", value: memory},
-			{Name: "memory.key", Title: "memory per key", Unit: gate.Bytes, Help: "memory gained per key gained", value: memoryPerKey},
+				Place: RepeatedRow, column: "cpu_per_op_us", Meaning: "Server CPU is the CPU time that the servers take for an operation."},
+			{Name: "cpu.used", Title: "CPUs used", Unit: gate.Ratio, Higher: true, Help: "CPUs that the servers kept busy at their peak",
+				Place: MainRow, column: "server_cpus", Hidden: true, value: cpusUsed, follows: "capacity", whyNone: because(needsCores)},
+			{Name: "cpu.throughput", Title: "per CPU second", Unit: gate.PerSecond, Higher: true, Help: "operations per CPU second at the peak",
+				Place: MainRow, column: "ops_per_cpu_s", Hidden: true, value: throughputPerCPU, follows: "capacity", whyNone: because(needsCores)},
+			{Name: "memory", Title: "server memory", Unit: gate.Bytes, Help: "resident memory of all servers", value: memory, Place: RepeatedRow},
+			{Name: "memory.key", Title: "memory per key", Unit: gate.Bytes, Help: "memory gained per key gained", value: memoryPerKey, Place: NoRow},
 			{Name: "capacity", Title: "peak throughput", Unit: gate.PerSecond, Higher: true, Help: "peak throughput, from the search for it", value: capacity,
-				Synonyms: []string{"peak", "peak-throughput"}},
+				Place: MainRow, column: "peak_ops_per_s", Synonyms: []string{"peak", "peak-throughput"}},
 			{Name: "achieved-rate", Title: "achieved rate", Unit: gate.PerSecond, Higher: true, Help: "ops/s while latency was measured",
-				value: achievedRate, Hidden: true},
+				Place: Remark, column: "throughput_ops_per_s", value: achievedRate, Hidden: true},
 			{Name: "hits", Title: "hit ratio", Unit: gate.Share, Higher: true, Help: "share of the reads that found their key", value: hits,
-				shows: func(r *results.Record) bool { ratio, ok := hits(r); return ok && ratio < 1 }},
-			{Name: "migration", Title: "migration", Unit: gate.Seconds, Help: "time of all migrations together", value: migration, ofMover: true},
-			dataRate(),
+				column: "hit_share", shows: func(r *results.Record) bool { ratio, ok := hits(r); return ok && ratio < 1 }},
+			{Name: "migration", Title: "migration", Unit: gate.Seconds, Help: "time of all migrations together", value: migration, ofMover: true,
+				Place: MainRow, row: "migration time", steady: true},
+			{Name: "migration.rate", Title: "migration data rate", Unit: gate.BytesPerSecond, Higher: true, value: dataRate,
+				Place: MainRow, row: "data rate", column: "migration_bytes_per_s", Hidden: true, ofMover: true, follows: "migration",
+				Help: "moved bytes per second of migration time", whyNone: because("no migration of known size was completed")},
 			{Name: "pause", Title: "pause", Unit: gate.Millis, Help: "longest pause of a migrating slot, or else of any event", value: pause, ofMover: true,
-				shows: func(r *results.Record) bool { return len(r.Migrations) > 0 }},
+				Place: MainRow, row: "longest pause", shows: func(r *results.Record) bool { return len(r.Migrations) > 0 }},
 			counting(failures, Metric{Name: "errors", Title: "errors", Unit: gate.Share, Help: "requests that failed",
-				Synonyms: []string{"failed", "failures", "error-rate"}}),
+				Place: NoRow, Synonyms: []string{"failed", "failures", "error-rate"}}),
 			counting(undelivered, Metric{Name: "lost", Title: "messages lost", Unit: gate.Share, Help: "messages that were lost",
-				whyNone: because("no receiver counted its messages; for keys, use lost-writes")}),
+				Place: NoRow, whyNone: because("no receiver counted its messages; for keys, use lost-writes")}),
 			counting(lostWrites, Metric{Name: "lost-writes", Title: "lost writes", Unit: gate.Count, Help: "keys that lost an acknowledged write",
-				whyNone: because("no key was read back"), Synonyms: []string{"lost-keys", "data-loss", "rpo"}}),
+				Place: MainRow, column: "lost_writes", whyNone: because("no key was read back"), Synonyms: []string{"lost-keys", "data-loss", "rpo"}}),
 			counting(duplicatedKeys, Metric{Name: "duplicated-keys", Title: "duplicated keys", Unit: gate.Count,
-				Help: "keys on two primaries after a migration", Synonyms: []string{"duplicated", "doubled"}}),
+				Place: NoRow, Help: "keys on two primaries after a migration", Synonyms: []string{"duplicated", "doubled"}}),
 			{Name: "downtime", Title: "downtime", Unit: gate.Seconds, Help: "longest time without service for a slot", value: downtime,
-				Hidden: true, Longest: true, whyNone: because("no node was away under load"),
+				Place: MainRow, Hidden: true, Longest: true, whyNone: because("no node was away under load"),
 				Synonyms: []string{"unavailable", "outage", "failover", "recovery", "rto"}},
-			outsideThroughput(), duringThroughput(),
-			outside("p50"), outside("p99"), during("p50"), during("p99"), during("max"),
-			skew("skew", "slot skew", "operations", blendedOps, func(s *results.Skew) *results.NodeSkew { return &s.Ops }),
-			skew("skew.keys", "slot skew of keys", "keys", blendedKeys, func(s *results.Skew) *results.NodeSkew { return &s.Keys }),
-			skewAfter(), threadSkew(),
+			{Name: "outside.throughput", Title: "throughput outside migration", Unit: gate.PerSecond, Higher: true, value: outsideThroughput,
+				Place: MainRow, column: "throughput_outside_ops_per_s", Hidden: true, follows: "throughput",
+				Help: "ops/s while no slot migrates", whyNone: because("the record has no requests apart from its migrations")},
+			{Name: "during.throughput", Title: "throughput in migration", Unit: gate.PerSecond, Higher: true, value: duringThroughput,
+				Place: MainRow, column: "throughput_during_ops_per_s", Hidden: true, ofMover: true, follows: "throughput",
+				Help: "ops/s while slots migrate", whyNone: because("the record has no migration under load")},
+			outside("p50"), outside("p99"),
+			during("p50", Metric{Place: NoRow}),
+			during("p99", Metric{Place: MainRow, row: "p99 in migration", column: "p99_during_us", steady: true}),
+			during("max", Metric{Place: MainRow, column: "max_during_us"}),
+			{Name: "skew", Title: "slot skew", Unit: gate.Ratio, Help: "operations of the node with the most, over the mean", value: opsSkew,
+				Place: MainRow, Hidden: true, outdated: blendedOps, whyNone: because("it needs several nodes with operations"), Synonyms: skewSynonyms},
+			{Name: "skew.keys", Title: "slot skew of keys", Unit: gate.Ratio, Help: "keys of the node with the most, over the mean", value: keysSkew,
+				Place: NoRow, Hidden: true, outdated: blendedKeys, whyNone: because("it needs several nodes with keys"), Synonyms: skewSynonyms},
+			{Name: "skew.after", Title: "slot skew afterwards", Unit: gate.Ratio, Help: "skew with the slots' owners at the end", value: skewAfter,
+				Place: MainRow, Hidden: true, outdated: blendedOps, whyNone: because("it needs several nodes, and the owners of the slots at the end")},
+			{Name: "skew.threads", Title: "thread skew", Unit: gate.Ratio, Help: "operations of the busiest thread, over the mean", value: threadSkew,
+				Place: MainRow, column: "thread_skew_ratio", Hidden: true, whyNone: because("it needs a single server that divides its keys among threads")},
 			{Name: "requests", Title: "requests", Unit: gate.Count, Higher: true, Help: "requests in the measurement", Hidden: true,
-				value: func(r *results.Record) (float64, bool) { return float64(r.Totals.Requests), true }},
+				Place: NoRow, value: func(r *results.Record) (float64, bool) { return float64(r.Totals.Requests), true }},
+			redirects("", func(r moveRedirects) float64 { return r.moved + r.ask + r.tryAgain }),
+			redirects("MOVED", func(r moveRedirects) float64 { return r.moved }),
+			redirects("ASK", func(r moveRedirects) float64 { return r.ask }),
+			redirects("TRYAGAIN", func(r moveRedirects) float64 { return r.tryAgain }),
 		},
-		redirectMetrics(),
 	)
 }
 
@@ -221,23 +260,30 @@ var quantiles = []quantile{
 	{"mean", 0, "", func(l results.Latency) float64 { return l.Mean }},
 }
 
+// Quantiles holds the names of the metrics of the response time.
+var Quantiles = lists.Map(quantiles, func(q quantile) string { return q.name })
+
 // perQuantile returns a metric for each quantile of a time. ends says what has
 // happened when the time is over, and complete adds how the metric is read.
 func perQuantile(prefix, title, help, ends string, complete func(*Metric, quantile)) []*Metric {
 	return lists.Map(quantiles, func(q quantile) *Metric {
-		m := &Metric{Name: prefix + q.name, Title: title + " " + q.name, Unit: gate.Micros, Help: help, Hidden: q.words == "", Longest: q.share == 1}
+		m := &Metric{Name: prefix + q.name, Title: title + " " + q.name, Unit: gate.Micros, Help: help, Place: NoRow, Hidden: q.words == "", Longest: q.share == 1}
 		if !m.Hidden {
 			m.Meaning = fmt.Sprintf("%s is the time within which %s of the %s.", strings.ToUpper(m.Title[:1])+m.Title[1:], q.words, ends)
 		}
 		complete(m, q)
 		if m.latency != nil {
 			m.quantile = &q
+			m.value = func(r *results.Record) (float64, bool) { return q.of(m.latency(r)), m.latency(r).Count > 0 }
 		}
 		return m
 	})
 }
 
-// ShownFor reports whether a table of these runs has a row for the metric.
+// Of returns the metric, which must be a quantile, of some times of requests.
+func (m *Metric) Of(l results.Latency) float64 { return m.quantile.of(l) }
+
+// ShownFor reports whether a comparison of these runs tests the metric.
 func (m *Metric) ShownFor(records []*results.Record) bool {
 	return !m.Hidden && slices.ContainsFunc(records, func(rec *results.Record) bool {
 		_, has := m.value(rec)

@@ -1,41 +1,22 @@
 package assess
 
-import (
-	"slotbench/internal/text/gate"
-	"slotbench/results"
-)
+import "slotbench/results"
 
 // This file says what servers with --cores took of them at their peak throughput. Both metrics share
 // the caveats of that peak: a server that is not saturated uses fewer CPUs, and less efficiently.
 
 const needsCores = "it needs local servers with --cores, at their peak throughput"
 
-func cpusUsed() *Metric {
-	return &Metric{
-		Name: "cpu.used", Title: "CPUs used", Unit: gate.Ratio, Higher: true, Hidden: true,
-		Help:    "CPUs that the servers kept busy at their peak",
-		whyNone: because(needsCores),
-		follows: "capacity",
-		value: func(r *results.Record) (float64, bool) {
-			perSec, micros := peakCPU(r)
-			return perSec * micros / 1e6, micros > 0
-		},
-	}
+func cpusUsed(r *results.Record) (float64, bool) {
+	perSec, micros := peakCPU(r)
+	return perSec * micros / 1e6, micros > 0
 }
 
-func throughputPerCPU() *Metric {
-	return &Metric{
-		Name: "cpu.throughput", Title: "per CPU second", Unit: gate.PerSecond, Higher: true, Hidden: true,
-		Help:    "operations per CPU second at the peak",
-		whyNone: because(needsCores),
-		follows: "capacity",
-		value: func(r *results.Record) (float64, bool) {
-			if _, micros := peakCPU(r); micros > 0 {
-				return 1e6 / micros, true
-			}
-			return 0, false
-		},
+func throughputPerCPU(r *results.Record) (float64, bool) {
+	if _, micros := peakCPU(r); micros > 0 {
+		return 1e6 / micros, true
 	}
+	return 0, false
 }
 
 // peakCPU returns the peak throughput of servers with --cores, and their CPU time for one

@@ -155,10 +155,11 @@ func pauseIn(r *results.Record, m results.Migration) *float64 {
 	return new(max(gap, m.BlockedMillis))
 }
 
-// during returns the metric of a response time during the worst event.
-func during(name string) *Metric {
+// during returns the metric of a response time during the worst event, which tables show as given.
+func during(name string, shown Metric) *Metric {
 	return &Metric{
 		Name: "during." + name, Title: name + " during events", Unit: gate.Micros, Hidden: true, queues: true, during: true, ofMover: true,
+		Place: shown.Place, row: shown.row, column: shown.column, steady: shown.steady,
 		Help:     "response time during the worst migration or event",
 		whyNone:  because("no migration or event had enough requests; during.max needs only one"),
 		quantile: lists.Find(quantiles, func(q *quantile) bool { return q.name == name }),
@@ -180,6 +181,7 @@ func outside(name string) *Metric {
 	}
 	return &Metric{
 		Name: "outside." + name, Title: name + " outside migration", Unit: gate.Micros, queues: true, outside: true,
+		Place: MainRow, column: name + "_outside_us", steady: true,
 		Help:     "response time while no slot migrates",
 		whyNone:  because("the record has no requests apart from its migrations"),
 		quantile: q, latency: latency, shows: migrated,

@@ -11,22 +11,14 @@ import (
 // This file reads the metrics of one move beside its time: its data rate and its redirects. Like
 // the time, they add up over the migrations of a run.
 
-// dataRate returns the metric of the moved bytes divided by the migration time.
-func dataRate() *Metric {
-	return &Metric{
-		Name: "migration.rate", Title: "migration data rate", Unit: gate.BytesPerSecond, Higher: true, Hidden: true, ofMover: true,
-		Help:    "moved bytes per second of migration time",
-		whyNone: because("no migration of known size was completed"),
-		follows: "migration",
-		value: func(r *results.Record) (float64, bool) {
-			seconds, ok := migration(r)
-			bytes := movedBytes(r)
-			if !ok || seconds <= 0 || bytes <= 0 {
-				return 0, false
-			}
-			return float64(bytes) / seconds, true
-		},
+// dataRate returns the moved bytes divided by the migration time.
+func dataRate(r *results.Record) (float64, bool) {
+	seconds, ok := migration(r)
+	bytes := movedBytes(r)
+	if !ok || seconds <= 0 || bytes <= 0 {
+		return 0, false
 	}
+	return float64(bytes) / seconds, true
 }
 
 // movedBytes returns the bytes of all migrations of a run, or -1 if one of them does not know its own.
@@ -59,16 +51,6 @@ func (r Range) inverted(seconds, rate float64) Range {
 		inverse.Kind = AtLeast
 	}
 	return inverse
-}
-
-// redirectMetrics returns the metrics of all redirects, and of each kind.
-func redirectMetrics() []*Metric {
-	return []*Metric{
-		redirects("", func(r moveRedirects) float64 { return r.moved + r.ask + r.tryAgain }),
-		redirects("MOVED", func(r moveRedirects) float64 { return r.moved }),
-		redirects("ASK", func(r moveRedirects) float64 { return r.ask }),
-		redirects("TRYAGAIN", func(r moveRedirects) float64 { return r.tryAgain }),
-	}
 }
 
 // moveRedirects holds the redirects of one move.
@@ -107,12 +89,15 @@ func redirectsOutdated(older, newer *results.Record) bool {
 func redirects(kind string, count func(moveRedirects) float64) *Metric {
 	m := &Metric{
 		Name: "redirects", Title: "redirects of a move", Unit: gate.Count, Hidden: true, ofMover: true, redirects: true,
+		Place: MainRow, row: "redirects", column: "redirects",
 		Help:    "redirects that one move caused the load",
 		whyNone: because("no migration was completed under load, or the driver hides redirects"),
 	}
 	if kind != "" {
 		m.Name += "." + strings.ToLower(kind)
 		m.Title = kind + " " + m.Title
+		m.row = m.Title
+		m.column += "_" + strings.ToLower(kind)
 	}
 	m.value = func(r *results.Record) (perMove float64, ok bool) {
 		for _, migration := range r.Migrations {

@@ -7,43 +7,26 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
-func skew(name, title, things string, outdated func(*results.Record) string, of func(*results.Skew) *results.NodeSkew) *Metric {
-	return &Metric{
-		Name: name, Title: title, Unit: gate.Ratio, Hidden: true, Synonyms: []string{"imbalance", "slot-skew"},
-		Help:     things + " of the node with the most, over the mean",
-		whyNone:  because("it needs several nodes with " + things),
-		outdated: outdated,
-		value: func(r *results.Record) (float64, bool) {
-			s := cmp.Or(of(&r.Skew), &results.NodeSkew{})
-			return s.MaxOverMean, s.Nodes > 1 && s.MaxOverMean > 0
-		},
-	}
+var skewSynonyms = []string{"imbalance", "slot-skew"}
+
+func opsSkew(r *results.Record) (float64, bool)  { return skew(&r.Skew.Ops) }
+func keysSkew(r *results.Record) (float64, bool) { return skew(&r.Skew.Keys) }
+func skewAfter(r *results.Record) (float64, bool) {
+	return skew(cmp.Or(r.Skew.OpsAfter, &results.NodeSkew{}))
 }
 
-func skewAfter() *Metric {
-	m := skew("skew.after", "slot skew afterwards", "operations", blendedOps, func(s *results.Skew) *results.NodeSkew { return s.OpsAfter })
-	m.Help = "skew with the slots' owners at the end"
-	m.whyNone = because("it needs several nodes, and the owners of the slots at the end")
-	m.Synonyms = nil
-	return m
+func skew(s *results.NodeSkew) (float64, bool) {
+	return s.MaxOverMean, s.Nodes > 1 && s.MaxOverMean > 0
 }
 
-func threadSkew() *Metric {
-	return &Metric{
-		Name: "skew.threads", Title: "thread skew", Unit: gate.Ratio, Hidden: true,
-		Help:    "operations of the busiest thread, over the mean",
-		whyNone: because("it needs a single server that divides its keys among threads"),
-		value: func(r *results.Record) (float64, bool) {
-			if r.Skew.Threads == nil {
-				return 0, false
-			}
-			return r.Skew.Threads.MaxOverMean, r.Skew.Threads.MaxOverMean > 0
-		},
+func threadSkew(r *results.Record) (float64, bool) {
+	if r.Skew.Threads == nil {
+		return 0, false
 	}
+	return r.Skew.Threads.MaxOverMean, r.Skew.Threads.MaxOverMean > 0
 }
 
 var prefixMovesThreads = notice.Define("prefix_moves_threads", unlisted)

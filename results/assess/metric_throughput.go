@@ -1,46 +1,26 @@
 package assess
 
-import (
-	"slotbench/internal/text/gate"
-	"slotbench/results"
-)
+import "slotbench/results"
 
 // This file divides the throughput of a run with migrations.
 
-// outsideThroughput returns the metric of the throughput while no slot moves. If none moved, it is
-// that of the whole run.
-func outsideThroughput() *Metric {
-	return &Metric{
-		Name: "outside.throughput", Title: "throughput outside migration", Unit: gate.PerSecond, Higher: true, Hidden: true,
-		Help:    "ops/s while no slot migrates",
-		whyNone: because("the record has no requests apart from its migrations"),
-		follows: "throughput",
-		value: func(r *results.Record) (float64, bool) {
-			switch {
-			case len(r.Migrations) == 0 && r.Outside == nil:
-				return achievedRate(r)
-			case r.Throughputs == nil:
-				return 0, false
-			}
-			return perSecond(r.Throughputs.Outside)
-		},
+// outsideThroughput returns the throughput while no slot moves. If none moved, it is that of the whole run.
+func outsideThroughput(r *results.Record) (float64, bool) {
+	switch {
+	case len(r.Migrations) == 0 && r.Outside == nil:
+		return achievedRate(r)
+	case r.Throughputs == nil:
+		return 0, false
 	}
+	return perSecond(r.Throughputs.Outside)
 }
 
-// duringThroughput returns the metric of the throughput while slots move.
-func duringThroughput() *Metric {
-	return &Metric{
-		Name: "during.throughput", Title: "throughput in migration", Unit: gate.PerSecond, Higher: true, Hidden: true, ofMover: true,
-		Help:    "ops/s while slots migrate",
-		whyNone: because("the record has no migration under load"),
-		follows: "throughput",
-		value: func(r *results.Record) (float64, bool) {
-			if r.Throughputs == nil {
-				return 0, false
-			}
-			return perSecond(r.Throughputs.During)
-		},
+// duringThroughput returns the throughput while slots move.
+func duringThroughput(r *results.Record) (float64, bool) {
+	if r.Throughputs == nil {
+		return 0, false
 	}
+	return perSecond(r.Throughputs.During)
 }
 
 func perSecond(s results.Served) (float64, bool) {

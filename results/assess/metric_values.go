@@ -18,15 +18,6 @@ func hits(r *results.Record) (float64, bool) {
 	return *r.Totals.HitRatio, true
 }
 
-// quietLatency returns a quantile of the response times of the requests that were
-// due while nothing disturbed the load generator's machine.
-func quietLatency(r *results.Record, quantile func(results.Latency) float64) (float64, bool) {
-	if r.Undisturbed == nil || r.Undisturbed.Response.Count == 0 {
-		return 0, false
-	}
-	return quantile(r.Undisturbed.Response), true
-}
-
 // delivery returns a quantile of the delay from when a message was due to when
 // it was received, for the slowest group of receivers. ok is false if no group
 // has recorded a delay.

@@ -16,12 +16,12 @@ import (
 // needs the other findings, which may have said so already.
 func (a *Assessment) judgeNoise(rec *results.Record) []finding {
 	said := a.has(func(f finding) bool { return f.cause == ByNoise && gravity(f.status) > 0 })
-	inDoubt := slices.ContainsFunc(table, func(t tabled) bool {
-		if !t.steady {
+	inDoubt := slices.ContainsFunc(Metrics, func(m *Metric) bool {
+		if !m.steady {
 			return false
 		}
-		f := a.Figure(t.name)
-		if whole, isOutside := strings.CutPrefix(t.name, "outside."); isOutside && !f.Known { // the table then has that
+		f := a.Figure(m.Name)
+		if whole, isOutside := strings.CutPrefix(m.Name, "outside."); isOutside && !f.Known { // the table then has that
 			f = a.Figure(whole)
 		}
 		return f.Only(func(c Caveat) bool { return c.Cause == ByNoise }).Doubt() != nil

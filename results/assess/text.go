@@ -12,6 +12,14 @@ func (f Figure) IsShown() bool {
 	return f.Known && f.Kind != Unknown && (f.Kind != AtLeast || f.Value > 0)
 }
 
+// Bound returns the Kind of a value that is no plain measurement, and otherwise "".
+func (f Figure) Bound() string {
+	if !f.Known || f.Kind == Measured {
+		return ""
+	}
+	return f.Kind
+}
+
 // String returns a figure as every table shows it: with its unit, and the mark of a bound.
 func (f Figure) String() string {
 	switch {

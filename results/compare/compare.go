@@ -248,7 +248,7 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 func (c *Comparison) describedMetrics(primary *Metric) (described []*Metric) {
 	moved := slices.ContainsFunc(c.Sides, func(s Summary) bool { return s.MovedSlots != nil })
 	for _, m := range assess.Tabled() {
-		if m.Hidden && !m.CountsHarm() && m != primary.def && (moved || !strings.HasPrefix(m.Name, "outside.")) {
+		if m.Hidden && m.Place != assess.Remark && !m.CountsHarm() && m != primary.def && (moved || !strings.HasPrefix(m.Name, "outside.")) {
 			described = append(described, knownMetric(m.Name))
 		}
 	}
@@ -298,15 +298,7 @@ func summarise(side Side) (Summary, error) {
 		return s, fmt.Errorf("system %s: all of its %d runs are partial or measured nothing", side.Name, s.LeftOut)
 	}
 	s.RunCounts = assess.Counts(s.Records())
-	var resolutions []float64
-	for _, rec := range s.Records() {
-		if millis := assess.PauseResolution(rec); millis != nil {
-			resolutions = append(resolutions, *millis)
-		}
-	}
-	if len(resolutions) > 0 {
-		s.PauseResolution = new(lists.Median(resolutions))
-	}
+	s.PauseResolution = lists.MedianOf(s.Records(), assess.PauseResolution)
 	rec := s.runs[0].Record
 	s.Target = rec.Config.Target
 	nodes := human.Counted(rec.NodesAtStart(), "node") + product.ThreadsIn(rec.Target.Settings).Suffix()

@@ -100,12 +100,12 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 	if len(c.Gates) > 0 {
 		doc.Title = fmt.Sprintf("Gates %s: %s", gate.Word(gate.Worst(c.Gates)), doc.Title)
 	}
-	records := slices.Concat(lists.Map(c.Sides, func(s compare.Summary) []*results.Record { return s.Records() })...)
+	records := h.records()
 	doc.Origin = tables.Origin(records...)
 	doc.Origin.Subject = tables.Distinct(lists.Map(records, heads.Product))
 	doc.Commands = tables.Commands(records...)
 	doc.Notices = comparisonNotices(c).Where(h.concerns)
-	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: sectionConclusion, Role: human.Answer, Gap: true, Notes: conclusions(c)}}
+	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: conclusions(c)}}
 	doc.Sections = append(doc.Sections, gate.Section(c.Gates))
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
 	if len(c.Against) == 0 {
@@ -317,13 +317,13 @@ func pText(p *float64) string {
 // sizeText returns a change without its sign.
 func sizeText(change float64) string { return strings.TrimPrefix(changeText(1+change), "+") }
 
-func metricTitle(name string) string {
-	m, err := compare.MetricNamed(name)
-	if err != nil {
-		return name
-	}
-	return m.Title
+// metricNamed returns a metric. One that this program does not know has only its name.
+func metricNamed(name string) *compare.Metric {
+	m, _ := compare.MetricNamed(name)
+	return cmp.Or(m, &compare.Metric{Name: name, Title: name})
 }
+
+func metricTitle(name string) string { return metricNamed(name).Title }
 
 // figureText returns a side's figure with the width of its interval.
 func figureText(f *compare.Figure, narrow bool) string {

@@ -19,6 +19,7 @@ import (
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/heads"
+	"slotbench/results/tables"
 )
 
 // ComparisonHTML writes a comparison as a self-contained page. The page begins
@@ -34,11 +35,11 @@ func comparisonPage(h *headline, sides []compare.Side, o Options) *human.Documen
 	c := h.named()
 	doc := comparisonDocument(c, h, o)
 	for i := range c.Against {
-		lists.Find(doc.Sections, func(s *human.Section) bool { return s.ID == pairSection(i) }).Pictures = intervalPictures(c, i)
+		doc.Section(pairSection(i)).Pictures = intervalPictures(c, i)
 	}
 	if len(c.Against) > 0 {
 		replaced := func(s human.Section) bool {
-			return s.ID == sectionSides || s.ID == sectionConclusion || s.ID == gate.TableName
+			return s.ID == sectionSides || s.ID == tables.ConclusionID || s.ID == gate.TableName
 		}
 		doc.Sections = slices.Insert(slices.DeleteFunc(doc.Sections, replaced), 1, overview(c, h, doc.Notices)...)
 	}
@@ -180,11 +181,7 @@ func basis(c *compare.Comparison) string {
 	if !slices.ContainsFunc(c.Sides, func(s compare.Summary) bool { return s.Runs < c.MinRuns }) {
 		text += fmt.Sprintf(", %.0f %% confidence", 100*c.Confidence)
 	}
-	meaning := ""
-	if m, err := compare.MetricNamed(c.Primary); err == nil {
-		meaning = m.Meaning
-	}
-	return strings.TrimSpace(meaning + " " + upperFirst(text) + ".")
+	return strings.TrimSpace(metricNamed(c.Primary).Meaning + " " + upperFirst(text) + ".")
 }
 
 // runsText says how many runs the sides have.
@@ -208,7 +205,7 @@ func rowBars(systems []heads.Head, r row) []human.Picture {
 		shown, interval := c.printed(), orZero(c.interval)
 		bar := plot.Bar{Name: systems[i].String(), Text: human.Clean(cmp.Or(shown.text, human.None) + shown.mark), Low: interval.Low, High: interval.High}
 		if len(c.values) > 0 {
-			value, _ := c.values[0].Of.(*float64)
+			value, _ := c.values[0].Value.(*float64)
 			bar.Value = orZero(value)
 		}
 		if differs(c.change) {

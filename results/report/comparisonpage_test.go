@@ -54,7 +54,7 @@ func TestSideBars(t *testing.T) {
 		{Changes: []compare.Change{{Metric: "p99", Primary: true, Outcome: compare.NotMeasured}}},
 	}}
 	h := comparisonHeadline(c)
-	chart := rowBars(h.heads, h.figures("p99", "p99"))[0].Image.(plot.Bars)
+	chart := rowBars(h.heads, h.figures("p99"))[0].Image.(plot.Bars)
 	want := []plot.Bar{
 		{Name: "a", Text: "500 µs", Value: 500, Low: 400, High: 600},
 		{Name: "b", Text: "1.00 ms", Value: 1000, Low: 900, High: 9000, Remark: human.Line{Text: "+100 % worse", Tone: human.Bad}},
@@ -63,7 +63,7 @@ func TestSideBars(t *testing.T) {
 	if !slices.Equal(chart.Bars, want) {
 		t.Errorf("got  %+v\nwant %+v", chart.Bars, want)
 	}
-	if rowBars(h.heads, h.figures("pause", "pause")) != nil {
+	if rowBars(h.heads, h.figures("pause")) != nil {
 		t.Error("got bars for a metric that was not measured")
 	}
 }

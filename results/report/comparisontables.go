@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -23,11 +22,7 @@ func comparisonTables(h *headline) *human.Document {
 	differences := human.NewTable("").Named("differences")
 	for i := range c.Sides {
 		side := &c.Sides[i]
-		row := tables.WithNotices(sideSummary(c, i), noticesOfSide(c, side)).With("peak_ops_per_s", centerOf(side, "capacity")).
-			With("p99_during_us", centerOf(side, "during.p99")).With("moved_slots", side.MovedSlots).With("moved_keys", side.MovedKeys).
-			With("skew_ratio", centerOf(side, "skew")).With("downtime_s", centerOf(side, "downtime")).
-			With("errors", side.Errors).With("lost_writes", side.LostWrites)
-		summary.PutHidden(h.columns[i].withLimits(withRunColumns(row, side).WithAdded("failure", ""))...)
+		summary.Data = append(summary.Data, h.sideSummary(i))
 		for _, d := range c.Differences {
 			differences.PutHidden(human.Text("name", side.Name).With("setting", d.What).With("setting_value", d.Values[i]))
 		}
@@ -48,11 +43,9 @@ func comparisonTables(h *headline) *human.Document {
 		}
 	}
 	for _, u := range c.Unmeasured {
-		values := map[string]any{"name": u.Name, "system": u.Name, "workload": c.Workload, "runs": 0, "notices": tables.SystemFailed.Code, "failure": u.Reason}
-		row := lists.Map(summary.Data[0], func(f human.Field) human.Field {
-			return human.Field{Name: f.Name, Value: values[f.Name], Added: f.Added}
-		})
-		summary.Data = slices.Insert(summary.Data, max(0, min(u.Index, len(summary.Data))), row)
+		row := human.Text("name", u.Name).With("system", u.Name).With("workload", c.Workload).With("runs", 0).
+			With("notices", tables.SystemFailed.Code).With("failure", u.Reason)
+		summary.Data = slices.Insert(summary.Data, max(0, min(u.Index, len(summary.Data))), tables.Select(tables.SideColumns, row.Fields))
 	}
 	doc.Sections = append(doc.Sections, h.sheet())
 	return doc
@@ -60,17 +53,13 @@ func comparisonTables(h *headline) *human.Document {
 
 // withSystem gives a row of CSV that has the name of a side the head of that side too.
 func (h *headline) withSystem(row []human.Field) []human.Field {
-	name := lists.Find(row, func(f *human.Field) bool { return f.Name == "name" })
+	name := human.FieldNamed(row, "name")
 	at := slices.IndexFunc(h.columns, func(c *column) bool { return name != nil && name.Value == c.side.Name })
 	if at < 0 {
 		return row
 	}
-	system := human.Field{Name: "system", Value: h.columns[at].head.Whole(), Added: true}
-	if own := lists.Find(row, func(f *human.Field) bool { return f.Name == system.Name }); own != nil {
-		*own = system
-		return row
-	}
-	return append(row, system)
+	// If the row has that column, it keeps its place and gets this later value.
+	return append(row, human.Field{Name: "system", Value: h.columns[at].head.Whole(), Added: true})
 }
 
 // noticesOfSide returns the notices of a comparison, without those that only concern other sides.
@@ -89,55 +78,25 @@ func noticesOfSide(c *compare.Comparison, side *compare.Summary) notice.List {
 	})
 }
 
-// withRunColumns adds the columns that otherwise only the summary of a single run has.
-func withRunColumns(row human.Cell, side *compare.Summary) human.Cell {
-	median := func(value func(*results.Record) *float64) *float64 {
-		var values []float64
-		for _, rec := range side.Records() {
-			if v := value(rec); v != nil {
-				values = append(values, *v)
-			}
-		}
-		if len(values) == 0 {
-			return nil
-		}
-		return new(lists.Median(values))
-	}
-	return row.WithAdded("duration_s", tables.If(side.Seconds > 0, side.Seconds)).
-		WithAdded("target_rate_ops_per_s", tables.If(side.RatePerSec > 0, side.RatePerSec)).
-		WithAdded("p999_us", centerOf(side, "p99.9")).WithAdded("max_us", tables.If(side.MaxUS > 0, side.MaxUS)).
-		WithAdded("requests", tables.If(side.Seconds > 0, side.Requests)).
-		WithAdded("hit_share", median(func(r *results.Record) *float64 { return r.Totals.HitRatio })).
-		WithAdded("pause_ms", centerOf(side, "pause")).WithAdded("pause_resolution_ms", side.PauseResolution)
-}
-
-// sideSummary returns the main metrics of a side, and its change against the first.
-func sideSummary(c *compare.Comparison, index int) human.Cell {
-	side := &c.Sides[index]
-	records := side.Records()
-	labels := tables.Distinct(lists.Map(records, func(r *results.Record) string { return tables.Labels(r.Labels) }))
-	rate := rateMetric(side)
-	throughputLow, throughputHigh := tables.Bounds(orZero(side.Figure(rate)).Interval)
+// sideSummary returns the row of a side in csv-summary, with its change against the first.
+func (h *headline) sideSummary(index int) []human.Field {
+	c, own := h.comparison, h.columns[index]
+	side := own.side
+	throughputLow, throughputHigh := tables.Bounds(orZero(side.Figure(own.summaryFigure("throughput").Metric)).Interval)
 	p99Low, p99High := tables.Bounds(orZero(side.Figure("p99")).Interval)
 	change := &compare.Change{}
 	if index > 0 {
 		change = c.Against[index-1].Primary()
 	}
-	row := tables.SystemCell("", tables.Origin(records...).Time, side.Target, productOf(side)).
-		With("name", side.Name).With("workload", c.Workload).With("labels", labels).With("runs", side.Runs).
-		With("throughput_ops_per_s", centerOf(side, rate)).
+	row := tables.SystemCell("", tables.Origin(own.records...).Time, side.Target, productOf(side)).
+		With("name", side.Name).With("workload", c.Workload).With("runs", side.Runs).With("metric", c.Primary).
 		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
-		With("p50_us", centerOf(side, "p50")).
-		With("p99_us", centerOf(side, "p99")).With("p99_low_us", p99Low).With("p99_high_us", p99High).
-		With("memory_bytes", centerOf(side, "memory")).With("migration_s", centerOf(side, "migration")).
-		With("metric", c.Primary)
+		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("max_us", tables.If(side.MaxUS > 0, side.MaxUS)).
+		With("duration_s", tables.If(side.Seconds > 0, side.Seconds)).With("requests", tables.If(side.Seconds > 0, side.Requests)).
+		With("target_rate_ops_per_s", tables.If(side.RatePerSec > 0, side.RatePerSec)).With("pause_resolution_ms", side.PauseResolution)
 	row = withChange(row, change).With("outcome", change.Outcome).With("verdict", verdictOf(side))
-	return tables.WithGates(row, gate.OfSide(c.Gates, side.Name))
-}
-
-// rateMetric returns the metric that holds the achieved rate of a side.
-func rateMetric(side *compare.Summary) string {
-	return orZero(cmp.Or(side.Figure("achieved-rate"), side.Figure("throughput"))).Metric
+	row = tables.WithNotices(tables.WithGates(row, gate.OfSide(c.Gates, side.Name)), noticesOfSide(c, side))
+	return own.summaryRow(tables.SideColumns, row)
 }
 
 // withChange returns a cell with the ratio of a change and its interval.

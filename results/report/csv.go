@@ -147,10 +147,7 @@ func comparisonCSV(w io.Writer, c *compare.Comparison) error {
 
 func csvChange(change *compare.Change, base, other *compare.Summary) []string {
 	low, high := tables.Bounds(change.Interval)
-	unit := ""
-	if m, err := compare.MetricNamed(change.Metric); err == nil {
-		unit = strings.ReplaceAll(string(m.Unit), "µ", "u") // spreadsheets often misread µ
-	}
+	unit := strings.ReplaceAll(string(metricNamed(change.Metric).Unit), "µ", "u") // spreadsheets often misread µ
 	return []string{human.Clean(base.Name), human.Clean(other.Name), change.Metric, unit, strconv.FormatBool(change.Primary),
 		csvNumber(&base.Runs), csvNumber(tables.If(other.Name != "", other.Runs)),
 		csvNumber(centerOf(base, change.Metric)), csvNumber(centerOf(other, change.Metric)),

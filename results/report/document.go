@@ -27,7 +27,6 @@ const (
 // The IDs of sections. They place a picture in its section.
 const (
 	sectionVerdict     = "verdict"
-	sectionHeadline    = "headline"
 	sectionLatency     = "latency"
 	sectionDiagnosis   = "diagnosis"
 	sectionPhases      = "phases"
@@ -39,7 +38,6 @@ const (
 	sectionClient      = "client"
 	sectionAgents      = "agents"
 	sectionSides       = "sides"
-	sectionConclusion  = "conclusion"
 )
 
 // runDocument returns the whole report of a run, the most important part first.

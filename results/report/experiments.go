@@ -74,7 +74,8 @@ type OperatingCosts struct {
 // Write writes the costs as tables, in Markdown or for a terminal, and then the commands.
 func (all *OperatingCosts) Write(w io.Writer, markdown bool, o Options) error {
 	doc := all.Document()
-	doc.Sections[0].Notes = append(doc.Sections[0].Notes, recordsLines(o)...)
+	tasks := doc.Section(tables.HeadlineID)
+	tasks.Notes = append(tasks.Notes, recordsLines(o)...)
 	return o.write(w, doc, markdown)
 }
 

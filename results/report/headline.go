@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -68,16 +69,22 @@ func (r row) as(kind rowKind) row {
 	return r
 }
 
+// indented returns the row as a detail of the one above it.
+func (r row) indented() row {
+	r.title = "  " + r.title
+	return r
+}
+
 // cell is a figure or some words.
 type cell struct {
 	text     string
-	values   []tables.Value    // what the text shows
+	values   []human.Field     // what the text shows
 	marks    []*footnote       // what qualifies it
 	change   *compare.Change   // against the baseline, or nil
 	interval *compare.Interval // of repeated runs, or nil
 }
 
-func valueOf(column string, of any) tables.Value { return tables.Value{Column: column, Of: of} }
+func valueOf(column string, of any) human.Field { return human.Field{Name: column, Value: of} }
 
 // runsHeadline returns a headline with a column for each run.
 func runsHeadline(records []*results.Record, paths ...string) *headline {
@@ -162,8 +169,10 @@ func (h *headline) hasRemarks() bool {
 // isOneRun reports whether the remarks describe a single run.
 func (h *headline) isOneRun() bool { return h.comparison == nil && h.hasRemarks() }
 
+func (h *headline) isRepeated() bool { return h.comparison != nil && !isSingleRuns(h.comparison) }
+
 func wordsCell(column, text string) cell {
-	return cell{text: text, values: []tables.Value{valueOf(column, text)}}
+	return cell{text: text, values: []human.Field{valueOf(column, text)}}
 }
 
 // figureCell returns the cell of a metric. It is empty if the system has no such figure.
@@ -172,7 +181,7 @@ func (h *headline) figureCell(c *column, metric string) cell {
 	if !f.Known {
 		return cell{}
 	}
-	shown := cell{text: f.String(), values: []tables.Value{tables.FigureValue(f)}, marks: h.notesOn(c, f)}
+	shown := cell{text: f.String(), values: []human.Field{tables.FigureField(f)}, marks: h.notesOn(c, f)}
 	if c.against != nil {
 		shown.change = c.against.Change(metric)
 	}

@@ -39,7 +39,7 @@ const softBreak = "\t"
 // section returns the table with its conditions and footnotes, for a terminal of some width or,
 // with 0, for any medium.
 func (h *headline) section(width int, room squeeze) human.Section {
-	s := human.Section{ID: sectionHeadline, Role: human.Answer, Layout: human.Large, Lead: h.conditions(room)}
+	s := human.Section{ID: tables.HeadlineID, Role: human.Answer, Layout: human.Large, Lead: h.conditions(room)}
 	rows := slices.DeleteFunc(slices.Clone(h.rows), func(r row) bool { return r.kind == adviceRow && room >= withoutAdvice })
 	texts := lists.Map(rows, printed)
 	grid := append([][]string{append([]string{""}, lists.Map(h.heads, title)...)}, gridOf(texts)...)
@@ -277,7 +277,7 @@ func (h *headline) hints() human.Section {
 	default:
 		legend = human.Say("Slot skew: requests of the busiest node / mean of all nodes.")
 	}
-	return human.Section{Role: human.Detail, Notes: slices.Concat(legend, h.atomicHint(), h.realMoveHint())}
+	return human.Section{ID: tables.HintsID, Role: human.Detail, Notes: slices.Concat(legend, h.atomicHint(), h.realMoveHint())}
 }
 
 func transposed(grid [][]string) [][]string {

@@ -28,17 +28,20 @@ func (h *headline) allRows() []row {
 	}
 	rows := []row{
 		methodFirst, h.words("system", "product", systemText), h.ownRow("load", workloadTraits), h.ownRow("CPUs", cpuTraits),
-		h.figures("downtime", "downtime"),
+		h.figures("downtime"),
 	}
 	rows = append(rows, h.throughputRows()...)
 	rows = append(rows,
 		h.latencyRow("p50"), h.latencyRow("p99").as(mainRow), h.rateRow(),
-		h.migrationRow(), medianOf, method, h.counts("  moved", movedCell), h.figures("  data rate", "migration.rate"), h.redirectsRow(), h.pauseRow(),
-		h.figuresIf("throughput in migration", "during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }),
-		h.duringRow(), h.skewRow(), h.figures("thread skew", "skew.threads"))
+		h.migrationRow(), medianOf, method, h.counts("  moved", movedCell), h.figures("migration.rate").indented(), h.redirectsRow(),
+		h.figuresIf("pause", func(c *column) bool { return !h.isOneRun() && hasMigration(c) }).indented(),
+		h.figuresIf("during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }),
+		h.duringRow(), h.skewRow(), h.figures("skew.threads"))
 	for _, metric := range h.furtherMetrics() {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() }) {
-			rows = append(rows, h.figures(cmp.Or(h.wholeRunTitle(metric), metricTitle(metric)), metric))
+			r := h.figures(metric)
+			r.title = cmp.Or(h.wholeRunTitle(metric), metricTitle(metric))
+			rows = append(rows, r)
 		}
 	}
 	return append(rows, h.counts("errors", errorsCell), h.lostRow(),
@@ -46,13 +49,13 @@ func (h *headline) allRows() []row {
 }
 
 // figures returns the row of a metric.
-func (h *headline) figures(title, metric string) row {
-	return h.figuresIf(title, metric, func(*column) bool { return true })
+func (h *headline) figures(metric string) row {
+	return h.figuresIf(metric, func(*column) bool { return true })
 }
 
 // figuresIf returns the row of a metric that applies only to some systems.
-func (h *headline) figuresIf(title, metric string, applies func(*column) bool) row {
-	r := row{title: title, metric: metric, cells: make([]cell, len(h.columns))}
+func (h *headline) figuresIf(metric string, applies func(*column) bool) row {
+	r := row{title: assess.Named(metric).RowTitle(h.isRepeated()), metric: metric, cells: make([]cell, len(h.columns))}
 	for i, c := range h.columns {
 		if applies(c) {
 			r.cells[i] = h.figureCell(c, metric)
@@ -89,14 +92,15 @@ func (h *headline) throughputRows() []row {
 	if h.comparison != nil && h.comparison.Primary == "throughput" && h.all(hasPeak) && h.all(assess.RateIsChosen) {
 		metric = "throughput" // the same figure, with the statistics of the conclusion
 	}
-	peak, own := h.figures("peak throughput", metric).as(mainRow), h.throughputRow()
+	peak, own := h.figures(metric).as(mainRow), h.ordinaryRow("throughput", hasOwnRate, isSlowedByMigration)
+	peak.title = metricTitle("capacity")
 	if peak.isEmpty() {
 		own.kind = mainRow
 	}
-	used, each := h.figures("  CPUs used", "cpu.used"), h.figures("  per CPU second", "cpu.throughput")
+	used, each := h.figures("cpu.used").indented(), h.figures("cpu.throughput").indented()
 	for i, c := range h.columns {
 		for j := range peak.cells[i].values {
-			peak.cells[i].values[j].Column = assess.Column("capacity")
+			peak.cells[i].values[j].Name = assess.Named("capacity").Column()
 		}
 		if f := c.figure(used.metric); f.IsShown() {
 			used.cells[i].text = fmt.Sprintf("%s of %d", f, c.first().Config.Cores)
@@ -130,11 +134,11 @@ func (h *headline) divides(metric string, matters func(*column) bool) bool {
 func (h *headline) dividesThroughput() bool { return h.divides("throughput", isSlowedByMigration) }
 
 // ordinaryRow returns a metric outside the migration, or else that of the whole runs.
-func (h *headline) ordinaryRow(title, metric string, applies, matters func(*column) bool) row {
+func (h *headline) ordinaryRow(metric string, applies, matters func(*column) bool) row {
 	if h.divides(metric, matters) {
-		return h.figuresIf(metricTitle("outside."+metric), "outside."+metric, applies)
+		return h.figuresIf("outside."+metric, applies)
 	}
-	r := h.figuresIf(title, metric, applies)
+	r := h.figuresIf(metric, applies)
 	for i, c := range h.columns {
 		if matters(c) {
 			h.qualify(&r.cells[i], "includes_migration", "of the whole run, which includes the migration")
@@ -143,12 +147,8 @@ func (h *headline) ordinaryRow(title, metric string, applies, matters func(*colu
 	return r
 }
 
-func (h *headline) throughputRow() row {
-	return h.ordinaryRow("throughput", "throughput", hasOwnRate, isSlowedByMigration)
-}
-
 func (h *headline) latencyRow(percentile string) row {
-	return h.ordinaryRow(percentile+" latency", percentile, func(*column) bool { return true }, hasMigration)
+	return h.ordinaryRow(percentile, func(*column) bool { return true }, hasMigration)
 }
 
 // wholeRunTitle names a metric that the table has only if it decides a comparison with migrations.
@@ -170,7 +170,7 @@ func (h *headline) rateRow() row {
 		case closedLoop(c.first()):
 			return wordsCell("measured_at", "saturation")
 		case rate > 0:
-			return cell{text: human.Ops(rate), values: []tables.Value{valueOf("target_rate_ops_per_s", rate)}}
+			return cell{text: human.Ops(rate), values: []human.Field{valueOf("target_rate_ops_per_s", rate)}}
 		}
 		return cell{}
 	})
@@ -178,7 +178,7 @@ func (h *headline) rateRow() row {
 
 // migrationRow returns the time of the migrations, or why a cluster has none.
 func (h *headline) migrationRow() row {
-	r := h.figures("migration time", "migration").as(adviceRow)
+	r := h.figures("migration").as(adviceRow)
 	for i, c := range h.columns {
 		switch rec := c.first(); {
 		case slices.ContainsFunc(c.records, migrationFailed):
@@ -232,7 +232,7 @@ func (c *column) movesCell() cell {
 	if most == 0 {
 		return cell{}
 	}
-	moves := cell{text: human.Counted(most, "move"), values: []tables.Value{valueOf("migration_median_of", most)}}
+	moves := cell{text: human.Counted(most, "move"), values: []human.Field{valueOf("migration_median_of", most)}}
 	for _, rec := range c.records {
 		if slices.ContainsFunc(rec.Migrations, func(m results.Migration) bool { return m.TimedMoves() != most }) {
 			moves.text = "up to " + human.Counted(most, "move")
@@ -243,7 +243,7 @@ func (c *column) movesCell() cell {
 }
 
 // add appends a part to a cell that lists several values.
-func (c *cell) add(text string, v tables.Value) {
+func (c *cell) add(text string, v human.Field) {
 	c.text = listed([]string{c.text, text}, ","+softBreak)
 	c.values = append(c.values, v)
 }
@@ -267,7 +267,7 @@ func movedCell(c *column) (moved cell) {
 
 // redirectsRow returns the redirects of one move. The only system has them next to its data rate, if it has one.
 func (h *headline) redirectsRow() row {
-	r := h.figuresIf("  redirects", "redirects", func(c *column) bool { return !h.hasRemarks() || !c.figure("migration.rate").Known })
+	r := h.figuresIf("redirects", func(c *column) bool { return !h.hasRemarks() || !c.figure("migration.rate").Known }).indented()
 	for i, c := range h.columns {
 		if kinds := c.redirectKinds(); r.cells[i].text != "" && !h.hasRemarks() {
 			r.cells[i].text = cmp.Or(kinds.text, r.cells[i].text)
@@ -284,32 +284,22 @@ func (c *column) redirectKinds() (kinds cell) {
 		if f.Value > 0 {
 			text = f.String() + " " + kind
 		}
-		kinds.add(text, tables.FigureValue(f))
+		kinds.add(text, tables.FigureField(f))
 	}
 	return kinds
 }
 
-// pauseRow avoids a superlative for the typical value of several runs.
-func (h *headline) pauseRow() row {
-	title := "  longest pause"
-	if h.comparison != nil && !isSingleRuns(h.comparison) {
-		title = "  typical pause"
-	}
-	return h.figuresIf(title, "pause", func(c *column) bool { return !h.isOneRun() && hasMigration(c) })
-}
-
 // duringRow returns the p99 during events, or their slowest request if they were too short for one.
 func (h *headline) duringRow() row {
-	title := "p99 in migration"
+	r := h.figures("during.p99")
 	for _, rec := range h.records() {
 		if slices.ContainsFunc(rec.Events, func(e results.Event) bool { return migrationOf(rec, e) == nil }) {
-			title = "p99 in events"
+			r.title = "p99 in events"
 		}
 	}
-	r := h.figures(title, "during.p99")
 	for i, c := range h.columns {
 		if slowest := c.slowest(); r.cells[i].text == "" && slowest.Known {
-			r.cells[i].add("max "+slowest.String(), tables.FigureValue(slowest))
+			r.cells[i].add("max "+slowest.String(), tables.FigureField(slowest))
 			h.qualify(&r.cells[i], "no_p99", "too few requests for a p99: move more slots, or raise --rate")
 		} else if c.side != nil && len(orZero(c.side.Figure(r.metric)).Values) < c.side.Runs {
 			h.qualify(&r.cells[i], "some_runs", "only from the runs whose event had enough requests")
@@ -329,12 +319,12 @@ func (c *column) slowest() assess.Figure {
 
 // skewRow returns the slot skew, followed by that at the end if slots have moved.
 func (h *headline) skewRow() row {
-	r := h.figures("slot skew", "skew").as(mainRow)
+	r := h.figures("skew").as(mainRow)
 	for i, c := range h.columns {
 		shown := &r.cells[i]
 		if after := c.figure("skew.after"); after.Known && shown.text != "" && slices.ContainsFunc(h.columns, (*column).skewChanged) {
 			shown.text += " →" + softBreak + after.String()
-			shown.values = append(shown.values, tables.FigureValue(after))
+			shown.values = append(shown.values, tables.FigureField(after))
 		}
 		if why := assess.OutdatedSkew(c.first()); why != "" {
 			h.qualify(shown, "outdated_skew", why)
@@ -351,23 +341,23 @@ func (c *column) skewChanged() bool {
 
 // furtherMetrics returns the metrics that only some tables have.
 func (h *headline) furtherMetrics() (metrics []string) {
-	wanted := []string{"delivery.p99", "hits"}
-	if c := h.comparison; c != nil {
-		if !isSingleRuns(c) || h.wholeRunTitle(c.Primary) == "" {
-			metrics = []string{c.Primary}
-		}
-		if !isSingleRuns(c) {
-			wanted = append(wanted, "undisturbed.p99", "cpu", "memory")
+	if c := h.comparison; c != nil && (h.isRepeated() || h.wholeRunTitle(c.Primary) == "") {
+		metrics = []string{c.Primary}
+	}
+	for _, place := range []assess.Place{assess.PlainRow, assess.RepeatedRow} {
+		for _, m := range assess.Metrics {
+			if m.Place == place && (place == assess.PlainRow || h.isRepeated()) && m.ShownFor(h.records()) {
+				metrics = append(metrics, m.Name)
+			}
 		}
 	}
-	records := h.records()
-	return append(metrics, slices.DeleteFunc(wanted, func(name string) bool { return !assess.Named(name).ShownFor(records) })...)
+	return metrics
 }
 
 // lostRow returns the lost writes. A single run without an outage has them next to its errors.
 func (h *headline) lostRow() row {
 	hasOutage := worstOutage(h.columns[0].first()) != nil
-	r := h.figuresIf("lost writes", "lost-writes", func(c *column) bool { return !h.isOneRun() || hasOutage || orZero(c.counts.LostWrites) > 0 })
+	r := h.figuresIf("lost-writes", func(c *column) bool { return !h.isOneRun() || hasOutage || orZero(c.counts.LostWrites) > 0 })
 	for i, c := range h.columns {
 		switch lost := &r.cells[i]; {
 		case h.isOneRun() && hasOutage:
@@ -401,7 +391,7 @@ func movedOthersKeys(rec *results.Record) bool {
 }
 
 func errorsCell(c *column) cell {
-	return cell{text: human.Count(c.counts.Errors), values: []tables.Value{valueOf("errors", c.counts.Errors)}}
+	return cell{text: human.Count(c.counts.Errors), values: []human.Field{valueOf("errors", c.counts.Errors)}}
 }
 
 // verdictCell returns the verdict, with a footnote on what it could not check.
@@ -446,7 +436,7 @@ func (h *headline) withInterval(rows []row) []row {
 		}
 		i := c.against.Primary().Interval
 		low, high := tables.Bounds(i)
-		return cell{text: intervalText(i), values: []tables.Value{valueOf("change_low_ratio", low), valueOf("change_high_ratio", high)}}
+		return cell{text: intervalText(i), values: []human.Field{valueOf("change_low_ratio", low), valueOf("change_high_ratio", high)}}
 	})
 	if intervals.isEmpty() {
 		return rows

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/heads"
+	"slotbench/results/tables"
 )
 
 // HTML writes the full reports of the records as one self-contained page, side
@@ -25,7 +26,7 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 	names := lists.Map(heads.OfRuns(records, paths...), heads.Head.String)
 	for i, rec := range records {
 		chapter := runPage(rec, paths[i])
-		answer := &chapter.Sections[0]
+		answer := chapter.Section(tables.HeadlineID)
 		answer.Lead = slices.Insert(answer.Lead, 0, human.Remark(chapter.Title))
 		chapter.Title = names[i]
 		doc.Chapters = append(doc.Chapters, chapter)

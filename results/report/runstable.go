@@ -20,32 +20,16 @@ func runsTable(records []*results.Record) *human.Table {
 		assessed := assess.Run(rec)
 		impact := assessed.Impact()
 		row := tables.SystemCell("", rec.Started, rec.Config.Target, tables.Product(rec.Target)).
-			With("workload", rec.Name).With("labels", tables.Labels(rec.Labels)).With("duration_s", totals.Window()).
-			With("target_rate_ops_per_s", targetRate(rec)).
-			With("peak_ops_per_s", metricOf(rec, "capacity")).
+			With("workload", rec.Name).With("runs", 1).With("duration_s", totals.Window()).With("requests", totals.Requests).
+			With("target_rate_ops_per_s", tables.If(hasTargetRate(rec), orZero(rec.Pacing).OfferedPerSec)).
 			With("throughput_ops_per_s", tables.If(totals.Requests > 0 && rec.Verdict.NoClaim == "", totals.OpsPerSec)).
-			With("p50_us", metricOf(rec, "p50")).With("p99_us", metricOf(rec, "p99")).
-			With("p999_us", metricOf(rec, "p99.9")).With("max_us", metricOf(rec, "max")).
-			With("requests", totals.Requests).With("errors", totals.Errors).With("hit_share", totals.HitRatio).
 			With("migration_s", impact.MigrationSeconds).With("pause_ms", impact.PauseMillis).
 			With("downtime_s", impact.DowntimeSeconds).With("lost_writes", impact.LostWrites).
-			With("skew_ratio", metricOf(rec, "skew")).With("verdict", rec.Verdict.Status)
-		row = tables.WithNotices(tables.WithGates(row, rec.Gates), assessed.Notices()).
-			With("pause_resolution_ms", assess.PauseResolution(rec)).With("p99_during_us", metricOf(rec, "during.p99")).
-			With("moved_slots", impact.MovedSlots).With("moved_keys", impact.MovedKeys)
-		t.PutHidden(runHeadline(rec).columns[0].withLimits(row.WithAdded("runs", 1).WithAdded("failure", rec.Partial))...)
+			With("pause_resolution_ms", assess.PauseResolution(rec)).With("verdict", rec.Verdict.Status).With("failure", rec.Partial)
+		row = tables.WithNotices(tables.WithGates(row, rec.Gates), assessed.Notices())
+		t.Data = append(t.Data, runHeadline(rec).columns[0].summaryRow(tables.RunColumns, row))
 	}
 	return t
-}
-
-func targetRate(rec *results.Record) *float64 {
-	return tables.If(hasTargetRate(rec), orZero(rec.Pacing).OfferedPerSec)
-}
-
-// metricOf returns a metric of a run as gates read it, or nil if the run has none.
-func metricOf(rec *results.Record, name string) *float64 {
-	value, known := assess.Named(name).Value(rec)
-	return tables.If(known, value)
 }
 
 // latencyCell returns a percentile of a latency, which is unknown without samples.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -97,26 +98,12 @@ func (r *MigrationRow) fill(records []*results.Record, figure func(metric string
 	r.Doubled = int64(assess.Named("duplicated-keys").HarmIn(gate.Count, records...))
 
 	// No metric has these.
-	r.Resolution = *median(moves, func(m results.Migration) *float64 { return &m.PauseResolution })
-	r.P99BeforeUS = median(moves, func(m results.Migration) *float64 { return m.P99BeforeUS })
-	r.P99AfterUS = median(moves, func(m results.Migration) *float64 { return m.P99AfterUS })
-	r.SamplesDuring = int64(*median(moves, func(m results.Migration) *float64 { return new(float64(m.SamplesDuring)) }))
-	r.CPUSeconds = median(moves, func(m results.Migration) *float64 { return m.CPUSeconds })
+	r.Resolution = *lists.MedianOf(moves, func(m results.Migration) *float64 { return &m.PauseResolution })
+	r.P99BeforeUS = lists.MedianOf(moves, func(m results.Migration) *float64 { return m.P99BeforeUS })
+	r.P99AfterUS = lists.MedianOf(moves, func(m results.Migration) *float64 { return m.P99AfterUS })
+	r.SamplesDuring = int64(*lists.MedianOf(moves, func(m results.Migration) *float64 { return new(float64(m.SamplesDuring)) }))
+	r.CPUSeconds = lists.MedianOf(moves, func(m results.Migration) *float64 { return m.CPUSeconds })
 	r.DuringLowerBounds = moves[0].DuringLowerBounds
-}
-
-// median returns the median of the values that the migrations have, or nil if none has one.
-func median(moves []results.Migration, value func(results.Migration) *float64) *float64 {
-	var values []float64
-	for _, m := range moves {
-		if v := value(m); v != nil {
-			values = append(values, *v)
-		}
-	}
-	if len(values) == 0 {
-		return nil
-	}
-	return new(lists.Median(values))
 }
 
 // firstFailure returns the error of the first migration that failed, or "".
@@ -153,61 +140,46 @@ func (m *Move) Failure() notice.List {
 	return Failure(fmt.Sprintf("%s, %s, %s", m.Target, m.Strategy, human.Counted(m.Keys, "key")), m.Error)
 }
 
-// MigrationSummary returns the summary of moves for CSV.
-func MigrationSummary(moves []Move) *human.Table {
-	return wideMigrationTable(moves).Named(human.Summary)
-}
-
 // AllMigrationColumns returns the rows as one wide table.
 func AllMigrationColumns(rows []MigrationRow) human.Section {
 	moves := lists.Map(rows, func(r MigrationRow) Move { return Move{MigrationRow: r} })
-	s := human.Section{Table: wideMigrationTable(moves)}
+	s := human.Section{Table: MigrationTable(moves)}
 	for _, m := range moves {
 		s.Notes = append(s.Notes, lists.Map(m.Failure(), human.NoticeLine)...)
 	}
 	return s
 }
 
-// columns is a group of columns of migrations.
-type columns struct {
-	heads []string
-	kind  human.ColumnKind
-	cells func(Move) []human.Cell
-}
-
-func wideMigrationTable(moves []Move) *human.Table {
-	groups := []columns{moveColumns, latencyColumns, harmColumns, verdictColumn}
-	t := human.NewTable("target", "strategy", "keys").Texts(1)
-	for _, group := range groups {
-		for _, head := range group.heads {
-			t.Columns = append(t.Columns, human.Column{Head: head, Kind: group.kind})
-		}
-	}
+// MigrationTable returns a table with a row for each move.
+func MigrationTable(moves []Move) *human.Table {
+	t := human.NewTable("target", "strategy", "keys", "moved", "time", "MB/s", "pause", "p99 before", "during", "after",
+		"MOVED", "ASK", "TRYAGAIN", "errors", "lost", "verdict").Texts(1, 15)
 	for _, m := range moves {
-		cells := []human.Cell{SystemCell(m.Target, m.Started, m.Target, m.Product), human.Text("method", m.Strategy), human.Value("keys", m.Keys, human.Count)}
-		for _, group := range groups {
-			cells = append(cells, group.cells(m)...)
+		verdict := WithNotices(human.Text("verdict", m.Verdict), notice.Merge(m.Failure(), m.Notices))
+		if !m.moved() {
+			verdict.Text = "FAILED"
 		}
-		t.Put(cells...)
+		cells := []human.Cell{SystemCell(m.Target, m.Started, m.Target, m.Product), human.Text("method", m.Strategy), human.Value("keys", m.Keys, human.Count)}
+		t.Put(slices.Concat(cells, m.figureCells(), []human.Cell{verdict})...)
 	}
 	return t
 }
 
-var moveColumns = columns{heads: []string{"moved", "time", "MB/s", "pause"}, cells: func(m Move) []human.Cell {
+func (m *Move) figureCells() []human.Cell {
 	pause := human.OptionalValue("pause_ms", m.PauseMillis, func(ms float64) string { return Pause(ms, m.Resolution) })
-	return CellsIf(m.moved(), human.OptionalValue("moved_bytes", If(m.Bytes > 0, m.Bytes), human.Bytes),
-		human.Value("migration_s", m.Seconds, human.Seconds),
-		human.Shown(human.Significant(m.MBPerSec, 3)), pause.With("pause_resolution_ms", If(m.PauseMillis != nil, m.Resolution)))
-}}
-
-var latencyColumns = columns{heads: []string{"p99 before", "during", "after"}, cells: func(m Move) []human.Cell {
 	during := duringCell(m.P99DuringUS, m.duringAtLeast || (m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS)))
 	if m.P99DuringUS == nil {
 		during.Text = "too short"
 	}
-	return CellsIf(m.moved(), human.OptionalValue("p99_before_us", m.P99BeforeUS, human.Micros), during,
-		human.OptionalValue("p99_after_us", m.P99AfterUS, human.Micros))
-}}
+	return CellsIf(m.moved(), human.OptionalValue("moved_bytes", If(m.Bytes > 0, m.Bytes), human.Bytes),
+		human.Value("migration_s", m.Seconds, human.Seconds),
+		human.Shown(human.Significant(m.MBPerSec, 3)), pause.With("pause_resolution_ms", If(m.PauseMillis != nil, m.Resolution)),
+		human.OptionalValue("p99_before_us", m.P99BeforeUS, human.Micros), during,
+		human.OptionalValue("p99_after_us", m.P99AfterUS, human.Micros),
+		human.Value("moved_replies", m.Moved, human.Count), human.Value("ask_replies", m.Ask, human.Count),
+		human.Value("tryagain_replies", m.TryAgain, human.Count), human.Value("errors", m.Errors, human.Count),
+		human.Value("lost_writes", m.Lost, human.Count).With("duplicated_keys", m.Doubled))
+}
 
 // duringCell returns the p99 during a migration or task.
 func duringCell(p99 *float64, lowerBound bool) human.Cell {
@@ -217,20 +189,6 @@ func duringCell(p99 *float64, lowerBound bool) human.Cell {
 	}
 	return cell
 }
-
-var harmColumns = columns{heads: []string{"MOVED", "ASK", "TRYAGAIN", "errors", "lost"}, cells: func(m Move) []human.Cell {
-	return CellsIf(m.moved(), human.Value("moved_replies", m.Moved, human.Count), human.Value("ask_replies", m.Ask, human.Count),
-		human.Value("tryagain_replies", m.TryAgain, human.Count), human.Value("errors", m.Errors, human.Count),
-		human.Value("lost_writes", m.Lost, human.Count).With("duplicated_keys", m.Doubled))
-}}
-
-var verdictColumn = columns{heads: []string{"verdict"}, kind: human.TextColumn, cells: func(m Move) []human.Cell {
-	verdict := human.Text("verdict", m.Verdict)
-	if !m.moved() {
-		verdict.Text = "FAILED"
-	}
-	return []human.Cell{WithNotices(verdict, notice.Merge(m.Failure(), m.Notices))}
-}}
 
 // moved reports whether the run got far enough to have results.
 func (r *MigrationRow) moved() bool { return r.Product != "" && (r.Error == "" || r.Seconds != 0) }

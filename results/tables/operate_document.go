@@ -51,7 +51,7 @@ func (all *OperatingCosts) tasksSection() human.Section {
 	}
 	legend := human.Say("Time: until every node agrees and serves, without the time for which a node is kept down. " +
 		"No service: the longest time without an answer from some slot. Lost: acknowledged writes that are gone.")
-	return human.Section{Title: "What it takes to operate a cluster", Table: t, Notes: append(legend, lists.Map(all.differences(), human.Item)...)}
+	return human.Section{ID: HeadlineID, Title: "What it takes to operate a cluster", Table: t, Notes: append(legend, lists.Map(all.differences(), human.Item)...)}
 }
 
 func (all *OperatingCosts) commandsSection() human.Section {

@@ -2,7 +2,6 @@ package tables
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -13,28 +12,22 @@ import (
 // SheetName names the table that leads a report of runs, whose format is csv-table.
 const SheetName = "table"
 
-// Value is a number or a text that a cell of that table shows.
-type Value struct {
-	Column string // in CSV, with its unit
-	Of     any    // as in human.Field
-	Bound  string // the kind of a figure that is no plain measurement, or ""
+// The IDs of the sections with that table, the hints below it, and the conclusions of a comparison.
+const (
+	HeadlineID   = "headline"
+	HintsID      = "hints"
+	ConclusionID = "conclusion"
+)
+
+// FigureField returns a figure in the column of its metric.
+func FigureField(f assess.Figure) human.Field {
+	return human.Field{Name: assess.Named(f.Metric).Column(), Value: If(f.IsShown(), f.Value), Bound: f.Bound()}
 }
 
-// FigureValue returns the value of a figure.
-func FigureValue(f assess.Figure) Value {
-	v := Value{Column: assess.Column(f.Metric), Of: If(f.IsShown(), f.Value)}
-	if f.Known && f.Kind != assess.Measured {
-		v.Bound = f.Kind
-	}
-	return v
-}
-
-// Bounded returns an entry of the column "bounds", or none for a plain measurement.
-func (v Value) Bounded() []string {
-	if v.Bound == "" {
-		return nil
-	}
-	return []string{v.Column + ":" + strings.ReplaceAll(v.Bound, " ", "_")}
+// BoundsOf returns the column "bounds" of a row, which names the values that are no plain measurements.
+func BoundsOf(row []human.Field) string {
+	bounded := lists.Where(row, func(f human.Field) bool { return f.Bound != "" })
+	return strings.Join(lists.Map(bounded, func(f human.Field) string { return f.Name + ":" + strings.ReplaceAll(f.Bound, " ", "_") }), " ")
 }
 
 // Sheet is that table as CSV, with a row for each system. The name and the numbers come before
@@ -43,25 +36,22 @@ type Sheet []SheetRow
 
 // SheetRow is a system, or a point of a sweep.
 type SheetRow struct {
-	Name              string
-	fields            []human.Field
-	bounds, footnotes []string
+	Name      string
+	fields    []human.Field
+	footnotes []string
 }
 
 // Put sets a value in a row, with the codes of its footnotes. Columns keep the order of their first values.
-func (s Sheet) Put(row int, v Value, footnotes ...string) {
-	at := slices.IndexFunc(s[row].fields, func(f human.Field) bool { return f.Name == v.Column })
-	if at < 0 {
-		at = len(s[row].fields)
-		_, isText := v.Of.(string)
+func (s Sheet) Put(row int, v human.Field, footnotes ...string) {
+	own := &s[row]
+	_, v.Added = v.Value.(string)
+	if human.FieldNamed(own.fields, v.Name) == nil {
 		for i := range s {
-			s[i].fields = append(s[i].fields, human.Field{Name: v.Column, Added: isText})
+			s[i].fields = append(s[i].fields, human.Field{Name: v.Name, Added: v.Added})
 		}
 	}
-	own := &s[row]
-	own.fields[at].Value = v.Of
-	own.bounds = append(own.bounds, v.Bounded()...)
-	own.footnotes = append(own.footnotes, lists.Map(footnotes, func(code string) string { return v.Column + ":" + code })...)
+	*human.FieldNamed(own.fields, v.Name) = v
+	own.footnotes = append(own.footnotes, lists.Map(footnotes, func(code string) string { return v.Name + ":" + code })...)
 }
 
 // Section returns the sheet as a part of a document.
@@ -69,7 +59,7 @@ func (s Sheet) Section() human.Section {
 	t := human.NewTable("").Named(SheetName)
 	for _, row := range s {
 		t.PutHidden(human.Text("name", row.Name), human.Cell{Fields: row.fields}.
-			WithAdded("bounds", strings.Join(row.bounds, " ")).WithAdded("footnotes", strings.Join(row.footnotes, " ")))
+			WithAdded("bounds", BoundsOf(row.fields)).WithAdded("footnotes", strings.Join(row.footnotes, " ")))
 	}
 	return human.Section{Table: t}
 }

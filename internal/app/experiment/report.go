@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"slotbench/internal/app/run/rundir"
@@ -62,9 +61,6 @@ func Finish(doc *human.Document, view output.View, dir string) *human.Document {
 	}
 	doc.More = "Details: loadgen report " + shell.Path(dir)
 	doc.Notices = tables.ForScreen(doc.Notices, view.Height)
-	charts := human.Section{Charts: doc.Sections[0].Charts}
-	doc.Sections[0].Charts = nil
-	doc.Sections = slices.Insert(doc.Sections, 1, charts)
 	for i, s := range doc.Sections {
 		if len(s.Charts) > 0 || (s.Title != "" && len(s.Lead) == 0) {
 			doc.Sections[i].Role = human.Detail

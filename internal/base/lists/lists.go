@@ -102,3 +102,17 @@ func Median[N number](numbers []N) N {
 	sorted := slices.Sorted(slices.Values(numbers))
 	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }
+
+// MedianOf returns the median of the values that the elements have, or nil if none has one.
+func MedianOf[T any](list []T, value func(T) *float64) *float64 {
+	known := Where(Map(list, value), func(v *float64) bool { return v != nil })
+	if len(known) == 0 {
+		return nil
+	}
+	return new(Median(Map(known, func(v *float64) float64 { return *v })))
+}
+
+// Where returns a new list of the elements that match.
+func Where[T any](list []T, matches func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(element T) bool { return !matches(element) })
+}

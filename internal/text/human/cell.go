@@ -22,6 +22,12 @@ type Field struct {
 	// Added is true for a column that came after the report's first release. It follows all
 	// others, even the notices, so that those keep their places.
 	Added bool
+	Bound string // the kind of a value that is no plain measurement, such as "at least", or ""
+}
+
+// FieldNamed returns a field of a row, or nil.
+func FieldNamed(row []Field, name string) *Field {
+	return lists.Find(row, func(f *Field) bool { return f.Name == name })
 }
 
 // Shown returns a cell that is only for people.

@@ -129,6 +129,11 @@ func (l Line) As(t Tone) Line {
 	return l
 }
 
+// Section returns the section with an ID, or nil.
+func (d *Document) Section(id string) *Section {
+	return lists.Find(d.Sections, func(s *Section) bool { return s.ID == id })
+}
+
 // Filled returns the sections that a medium shows and that are not empty there, with
 // their sentences and tables cleaned by Clean. The notices are among them.
 func (d *Document) Filled(medium Medium) []Section {

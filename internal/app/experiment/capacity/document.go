@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"slotbench/internal/app/experiment/capacity/search"
 	"slotbench/internal/base/lists"
@@ -50,15 +49,15 @@ func (r *Report) Document() *human.Document {
 	for _, s := range r.Systems {
 		answer.Lead = append(answer.Lead, s.answer()...)
 	}
-	var more human.Section
+	var charts, more human.Section
 	switch {
 	case len(curves) == 1:
-		answer.Charts = []human.Chart{chart}
+		charts.Charts = []human.Chart{chart}
 	case len(curves) > 1 && len(limited) > 0: // all their lines together would crowd a terminal
-		answer.Charts = []human.Chart{latencyChart(limited[0]+" against load", curves, limited[:1], objectives[:1])}
+		charts.Charts = []human.Chart{latencyChart(limited[0]+" against load", curves, limited[:1], objectives[:1])}
 		more = human.Section{Only: human.OffTerminal, Title: "All percentiles", Charts: []human.Chart{chart}}
 	}
-	doc.Sections = []human.Section{answer, more, r.ratesSection()}
+	doc.Sections = []human.Section{answer, charts, more, r.ratesSection()}
 	replayed := lists.Map(r.Systems, func(s Record) tables.Replayed { return tables.Replayed{System: s.name(), Departures: s.Departures} })
 	doc.Sections = append(doc.Sections, tables.Departures(true, replayed...)...)
 	for _, s := range r.Systems {
@@ -241,7 +240,7 @@ func pointsSection(curves []curve) human.Section {
 			}
 			for _, metric := range drawnMetrics {
 				micros := metricOf(trial, metric)
-				cell := human.Shown(report.LatencyText(trial.Response, micros)).With(strings.ReplaceAll(metric, ".", "")+"_us", micros)
+				cell := human.Shown(report.LatencyText(trial.Response, micros)).With(assess.Named(metric).Column(), micros)
 				row = append(row, tables.CellsIf(!math.IsNaN(micros), cell)...)
 			}
 			row = append(row, human.Shown(cmp.Or(trial.Why, "met")).With("passed", trial.Passed).With("why", trial.Why))

@@ -31,17 +31,17 @@ func (r *Report) document(view output.View) *human.Document {
 		for _, side := range size.Sides {
 			records = append(records, lists.Map(side.Runs, func(run compare.Run) *results.Record { return run.Record })...)
 		}
-		answer, notices := size.answer(view)
+		table, hints, conclusion, notices := size.answer(view)
 		doc.Notices.Add(notices...)
 		if i == 0 {
-			doc.Sections = answer
+			doc.Sections = []human.Section{table, hints, conclusion}
 			continue
 		}
-		table := answer[0] // without its conditions, which are the same
-		smaller = append(smaller, human.Section{Role: human.Detail, Title: human.Counted(size.keys, "key"), Table: table.Table, Notes: table.Notes})
-		if conclusion := answer[len(answer)-1]; len(answer) > 1 && conclusion.Role != human.Detail {
-			smaller[i-1].Notes = slices.Concat(table.Notes, conclusion.Notes)
+		if conclusion.Role != human.Detail {
+			table.Notes = slices.Concat(table.Notes, conclusion.Notes)
 		}
+		// The conditions above the table are the same.
+		smaller = append(smaller, human.Section{Role: human.Detail, Title: human.Counted(size.keys, "key"), Table: table.Table, Notes: table.Notes})
 	}
 	doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: probeNotes(records)})
 	doc.Sections = append(doc.Sections, gate.Section(r.Gates()))
@@ -66,11 +66,11 @@ func (r *Report) document(view output.View) *human.Document {
 // terminalWidth is that of the table, unless a terminal has its own.
 const terminalWidth = 80
 
-// answer returns the sections with which the comparison begins: its table, the hints and its conclusions.
-func (s sized) answer(view output.View) ([]human.Section, notice.List) {
+// answer returns the sections with which the comparison begins.
+func (s sized) answer(view output.View) (table, hints, conclusion human.Section, notices notice.List) {
 	if s.Comparison == nil { // the rows say why
 		failed := human.Line{Text: "No move of " + human.Counted(s.keys, "key") + " succeeded.", Tone: human.Bad}
-		return []human.Section{{Lead: []human.Line{failed}}}, compare.RunNotices(s.Sides)
+		return human.Section{Lead: []human.Line{failed}}, hints, conclusion, compare.RunNotices(s.Sides)
 	}
 	if view.Medium == human.OnTerminal {
 		view.Width = cmp.Or(view.Width, terminalWidth)
@@ -78,13 +78,13 @@ func (s sized) answer(view output.View) ([]human.Section, notice.List) {
 	view.Medium = human.OnTerminal // the table is the same everywhere
 	whole := s.Output().Document(view)
 	if s.Comparison.Sides[0].Runs == 1 { // the conclusion only suggests --runs
-		whole.Sections[2].Role = human.Detail
+		whole.Section(tables.ConclusionID).Role = human.Detail
 	}
 	// The rows report failures. The loads differ only in the strategy and in what the heads show.
 	isNews := func(n notice.Notice) bool {
 		return n.Code != tables.SystemFailed.Code && n.Code != tables.LoadDiffers.Code
 	}
-	return whole.Sections[:3:3], whole.Notices.Where(isNews)
+	return *whole.Section(tables.HeadlineID), *whole.Section(tables.HintsID), *whole.Section(tables.ConclusionID), whole.Notices.Where(isNews)
 }
 
 // sheets returns the tables as CSV. If there are several sizes, each name ends with its size.
@@ -92,8 +92,8 @@ func (r *Report) sheets() (all []human.Section) {
 	for _, size := range r.sizes {
 		rows := output.Rows(size.Output(), tables.SheetName)
 		for _, row := range rows {
-			if len(r.sizes) > 1 {
-				row[0].Value = fmt.Sprint(row[0].Value, ", ", human.Counted(size.keys, "key"))
+			if name := human.FieldNamed(row, "name"); len(r.sizes) > 1 {
+				name.Value = fmt.Sprint(name.Value, ", ", human.Counted(size.keys, "key"))
 			}
 		}
 		all = append(all, human.Section{Table: &human.Table{Name: tables.SheetName, Data: rows}})
@@ -150,7 +150,7 @@ func (r *Report) bySize(title, metric string) []human.Chart {
 			}
 			if !slices.Contains(sides, side.Name) {
 				sides = append(sides, side.Name)
-				chart.Lines = append(chart.Lines, plot.Line{Name: fmt.Sprint(row[0].Value)})
+				chart.Lines = append(chart.Lines, plot.Line{Name: fmt.Sprint(human.FieldNamed(row, "name").Value)})
 			}
 			f, line := side.Assessed(metric), &chart.Lines[slices.Index(sides, side.Name)]
 			line.Points = append(line.Points, plot.Point{

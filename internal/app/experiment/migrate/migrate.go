@@ -82,6 +82,7 @@ func (e *Experiment) Prepare(*run.Runner) (name string, err error) {
 type side struct {
 	versus.Side
 	folder string // begins the names of the folders of its runs
+	system string // its name, without the strategy
 }
 
 // Measure implements experiment.Experiment. It makes one comparison for each size.
@@ -138,7 +139,7 @@ func (e *Experiment) sides(ctx context.Context, runner *run.Runner) (all []side,
 			return nil, err
 		}
 		for _, strategy := range strategies {
-			next := side{versus.Side{Name: sideName(s.Name, strategy), Options: agreed.Agreed(e.options(s, strategy))}, folderName(s.Name, strategy)}
+			next := side{versus.Side{Name: sideName(s.Name, strategy), Options: agreed.Agreed(e.options(s, strategy))}, folderName(s.Name, strategy), s.Name}
 			seen[next.folder]++
 			if n := seen[next.folder]; n > 1 {
 				next.Name += fmt.Sprintf(" (%d)", n)
@@ -156,7 +157,7 @@ func (e *Experiment) sides(ctx context.Context, runner *run.Runner) (all []side,
 // comparison returns the prepared comparison of the sides for one size.
 func (e *Experiment) comparison(runner *run.Runner, sides []side, size shape) (*versus.Experiment, error) {
 	workload := size.workload()
-	part := &versus.Part{Label: size.label(), Keep: func(dir string) error { return writeWorkload(dir, workload) }}
+	part := &versus.Part{Label: size.label(), Subjects: map[string]versus.Subject{}, Keep: func(dir string) error { return writeWorkload(dir, workload) }}
 	part.Folder = func(side, repetition int) string {
 		if e.Runs == 1 {
 			return sides[side].folder + "-" + part.Label
@@ -169,6 +170,7 @@ func (e *Experiment) comparison(runner *run.Runner, sides []side, size shape) (*
 	}
 	for _, s := range sides {
 		s.Options.Given = workload
+		part.Subjects[s.Name] = versus.Subject{System: s.system, Strategy: s.Options.Strategy}
 		c.Sides = append(c.Sides, &s.Side)
 	}
 	versus.EqualThreads(c.Sides)

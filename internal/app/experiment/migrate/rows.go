@@ -2,11 +2,9 @@ package migrate
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
-	"regexp"
-	"slices"
+	"reflect"
 	"strings"
 
 	"slotbench/internal/app/experiment/versus"
@@ -26,12 +24,11 @@ type row struct {
 	others []human.Field // from the summary of the comparison
 }
 
-// tableColumns matches the columns of a comparison's summary that belong to the table of a move.
-var tableColumns = regexp.MustCompile(`^(runs|nodes|replicas|throughput_.*|p\d+_(outside|during)_us|migration_.*|moved_.*|redirects_.*|` +
-	`pause_ms|max_during_us|skew_.*|checked_keys|lost_writes|change_.*|outcome|gate_outcome|gates|bounds)$`)
-
-// strategyFlag matches what sideName adds to a system.
-var strategyFlag = regexp.MustCompile(` --strategy[ =](\S+)`)
+// tableColumns holds the columns of a comparison's summary that belong to the table of a move. Only append.
+const tableColumns = `runs throughput_ops_per_s throughput_low_ops_per_s throughput_high_ops_per_s migration_s change_ratio change_low_ratio
+	change_high_ratio outcome gate_outcome gates p99_during_us moved_slots moved_keys skew_ratio lost_writes bounds pause_ms nodes replicas
+	moved_bytes checked_keys p50_outside_us p99_outside_us migration_median_of migration_bytes_per_s redirects_moved redirects_ask
+	redirects_tryagain throughput_outside_ops_per_s throughput_during_ops_per_s max_during_us skew_after_ratio`
 
 // rowsOf returns a row for each side of a comparison.
 func rowsOf(size shape, compared *versus.Report) []row {
@@ -40,14 +37,15 @@ func rowsOf(size shape, compared *versus.Report) []row {
 	for i, side := range compared.Sides {
 		r := &rows[i]
 		r.MigrationRow = tables.MigrationRow{Keys: size.keys, ValueBytes: size.valueBytes, Slots: size.slots}
-		r.Target = strategyFlag.ReplaceAllString(side.Name, "")
-		if flag := strategyFlag.FindStringSubmatch(side.Name); flag != nil {
-			r.Strategy = flag[1]
+		if subject, stored := compared.Subjects[side.Name]; stored {
+			r.Target, r.Strategy = subject.System, subject.Strategy
+		} else { // older releases kept only the sideName
+			r.Target, r.Strategy, _ = strings.Cut(side.Name, " --strategy ")
 		}
 		if len(side.Runs) > 0 {
 			first := side.Runs[0].Record
 			r.Target = systemOf(first)
-			if whole := measured(compared.Comparison, side.Name); whole != nil {
+			if whole := cmp.Or(compared.Comparison, &compare.Comparison{}).Side(side.Name); whole != nil {
 				r.FillRuns(whole.Records(), whole.Assessed)
 			} else {
 				r.FillRuns([]*results.Record{first}, assess.Run(first).Figure)
@@ -60,7 +58,7 @@ func rowsOf(size shape, compared *versus.Report) []row {
 		}
 		r.Notices = notice.Merge(r.Failure(), r.Notices)
 		if summaries != nil {
-			r.others = tableFields(summaries[i])
+			r.others = tables.Select(tableColumns, summaries[i])
 		}
 	}
 	return rows
@@ -84,80 +82,44 @@ func systemOf(rec *results.Record) string {
 	return strings.Join(append([]string{rec.Config.Target}, tables.WithoutSecrets(rec.Config.SystemFlags)...), " ")
 }
 
-// measured returns the summary of a side, or nil if it has no whole run. The comparison may be nil.
-func measured(c *compare.Comparison, side string) *compare.Summary {
-	if c == nil {
-		return nil
-	}
-	return c.Side(side)
-}
-
-// tableFields returns the tableColumns of a summary. They keep the order of its CSV, in which
-// later columns come last.
-func tableFields(summary []human.Field) (fields []human.Field) {
-	for _, added := range []bool{false, true} {
-		for _, f := range summary {
-			if f.Added != added || !tableColumns.MatchString(f.Name) {
-				continue
-			}
-			if bounds, isText := f.Value.(string); isText && f.Name == "bounds" {
-				f.Value = tableBounds(bounds)
-			}
-			fields = append(fields, human.Field{Name: f.Name, Value: f.Value, Added: true})
-		}
-	}
-	return fields
-}
-
-// tableBounds returns those of a summary's bounds that concern tableColumns.
-func tableBounds(bounds string) string {
-	return strings.Join(slices.DeleteFunc(strings.Fields(bounds), func(bound string) bool {
-		column, _, _ := strings.Cut(bound, ":")
-		return !tableColumns.MatchString(column)
-	}), " ")
-}
-
 // besides returns the row's other fields, without those that a format has already.
-func (r row) besides(names []string) []human.Field {
-	return slices.DeleteFunc(slices.Clone(r.others), func(f human.Field) bool { return slices.Contains(names, f.Name) })
+func (r row) besides(own []human.Field) []human.Field {
+	return lists.Where(r.others, func(f human.Field) bool { return human.FieldNamed(own, f.Name) == nil })
 }
 
-// cells returns the released columns of the detailed CSV, which are named after the JSON.
-func (r row) cells() output.Cells { return output.Flatten(new(output.Columns), &r.MigrationRow) }
+// fields returns the released columns of the detailed CSV, which are named after the JSON.
+func (r row) fields() []human.Field {
+	return output.Flatten(new(output.Columns), &r.MigrationRow).Fields()
+}
 
-// MarshalJSON writes the fields of the Move and the others as one object.
-func (r row) MarshalJSON() ([]byte, error) {
-	text, err := json.Marshal(r.Move)
-	if err != nil {
-		return nil, err
+// object returns a struct for JSON that embeds the Move, and has a member for each other field.
+func (r row) object() any {
+	members := []reflect.StructField{{Name: "Move", Type: reflect.TypeOf(r.Move), Anonymous: true}}
+	values := []reflect.Value{reflect.ValueOf(r.Move)}
+	for _, f := range r.besides(r.fields()) {
+		members = append(members, reflect.StructField{Name: strings.ToUpper(f.Name), Type: reflect.TypeFor[any](), Tag: reflect.StructTag(`json:"` + f.Name + `"`)})
+		values = append(values, reflect.ValueOf(&f.Value))
 	}
-	text = text[:len(text)-1] // reopens the object
-	for _, f := range r.besides(r.cells().Names()) {
-		value, err := json.Marshal(f.Value)
-		if err != nil {
-			return nil, err
-		}
-		text = append(append(text, `,"`+f.Name+`":`...), value...)
+	object := reflect.New(reflect.StructOf(members)).Elem()
+	for i, value := range values {
+		object.Field(i).Set(value)
 	}
-	return append(text, '}'), nil
+	return object.Interface()
 }
 
 // JSON implements experiment.Content.
-func (r *Report) JSON() any { return r.rows }
+func (r *Report) JSON() any { return lists.Map(r.rows, row.object) }
 
 // CSV implements experiment.Content.
 func (r *Report) CSV(w io.Writer) error {
-	return output.WriteFields(w, lists.Map(r.rows, func(row row) []human.Field {
-		cells := row.cells()
-		return append(cells.Fields(), row.besides(cells.Names())...)
-	}))
+	return output.WriteFields(w, lists.Map(r.rows, func(r row) []human.Field { return append(r.fields(), r.besides(r.fields())...) }))
 }
 
 // summary returns the table of csv-summary.
 func (r *Report) summary() *human.Table {
-	t := tables.MigrationSummary(lists.Map(r.rows, func(row row) tables.Move { return row.Move }))
+	t := tables.MigrationTable(lists.Map(r.rows, func(row row) tables.Move { return row.Move })).Named(human.Summary)
 	for i, fields := range t.Data {
-		t.Data[i] = append(fields, r.rows[i].besides(lists.Map(fields, func(f human.Field) string { return f.Name }))...)
+		t.Data[i] = append(fields, r.rows[i].besides(fields)...)
 	}
 	return t
 }

@@ -51,7 +51,7 @@ func TestLinesOfASweepThatBeginsAtTwoCores(t *testing.T) {
 		t.Errorf("the efficiency is %g, want 0.6", got)
 	}
 	got := ""
-	for _, line := range r.chart(r.metric).Lines {
+	for _, line := range r.chart(r.Metric).Lines {
 		got += fmt.Sprintf("%s %.0f %.0f; ", line.Kind, line.Points[0].Y, line.Points[1].Y)
 	}
 	if want := "measured 100 120; ideal 100 200; keys' ceiling 100 125; "; got != want {

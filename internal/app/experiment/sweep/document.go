@@ -10,7 +10,6 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results/assess"
@@ -21,7 +20,7 @@ import (
 
 // Document implements experiment.Content.
 func (r *Result) Document() *human.Document {
-	chart := human.Section{Charts: []human.Chart{r.chart(r.metric)}}
+	chart := human.Section{Charts: []human.Chart{r.chart(r.Metric)}}
 	answer := human.Section{Role: human.Answer, Title: "What the runs show", Notes: human.Say(r.Answer...)}
 	doc := &human.Document{Title: r.title(), Origin: r.origin, Sections: []human.Section{r.overview(), chart, answer}, Notices: r.allNotices()}
 	if r.sample != nil {
@@ -36,7 +35,7 @@ func (r *Result) Document() *human.Document {
 	var others []human.Chart
 	for _, metric := range r.tabled() {
 		if metric != r.Metric && slices.Contains([]string{throughput, p99, outsideP99, migration, skew}, metric) {
-			others = append(others, r.chart(metricNamed(metric)))
+			others = append(others, r.chart(metric))
 		}
 	}
 	doc.Sections = append(doc.Sections, r.sheet(),
@@ -58,10 +57,8 @@ func (r *Result) allNotices() (notices notice.List) {
 	if r.stored {
 		notices.Addf(sweepStored, "nothing new was measured: the folder already held these rounds, from %s", r.period())
 	}
-	for _, c := range r.Curves {
-		for _, p := range c.Points {
-			notices.Add(tables.Failure(c.Name+" at "+r.Varied[0].at(p.Value), p.Failure)...)
-		}
+	for _, p := range r.points() {
+		notices.Add(tables.Failure(p.curve.Name+" at "+r.Varied[0].at(p.Value), p.Failure)...)
 	}
 	return notice.Merge(notices, r.Notices)
 }
@@ -90,7 +87,8 @@ const (
 	figureLogFrom  = 30
 )
 
-func (r *Result) chart(m *compare.Metric) plot.Curves {
+func (r *Result) chart(metric string) plot.Curves {
+	m := assess.Named(metric)
 	setting := r.Varied[0]
 	c := plot.Curves{
 		Title: r.titleOf(m.Name) + " by " + setting.Name,
@@ -122,7 +120,7 @@ func (r *Result) chart(m *compare.Metric) plot.Curves {
 		}
 		for i, p := range curve.Points {
 			dot := plot.Point{X: xs[i], Y: math.NaN(), Doubtful: p.doubt != ""}
-			if e := p.figure(m.Name); e != nil {
+			if e, known := p.Figures[metric]; known {
 				dot.Y = e.Value
 				dot.Note = fmt.Sprintf("%s at %s: %s, %s", curve.Name, setting.at(p.Value), p.text(m.Name), p.verdictText())
 				least, most = min(least, e.Value), max(most, e.Value)
@@ -135,7 +133,7 @@ func (r *Result) chart(m *compare.Metric) plot.Curves {
 		c.Lines = append(c.Lines, line)
 	}
 	c.Y.Log = least > 0 && most >= figureLogFrom*least
-	if r.scales() && m == r.metric {
+	if r.scales() && metric == r.Metric {
 		return r.withIdeal(c)
 	}
 	return c
@@ -184,7 +182,7 @@ func (r *Result) section(c *Curve) human.Section {
 	if r.Metric != throughput {
 		beside = throughput
 	}
-	if r.Varied[0].Name == "popularity" && r.Metric != skew && c.Points[0].figure(skew) != nil {
+	if r.Varied[0].Name == "popularity" && r.Metric != skew && c.Points[0].figure(skew).Known {
 		beside = skew
 	}
 	efficiencyHead := "efficiency"
@@ -194,9 +192,7 @@ func (r *Result) section(c *Curve) human.Section {
 	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", efficiencyHead, "against", "CPUs used", beside, "verdict").
 		Numbers(0).Texts(8).Named(human.Summary)
 	s := human.Section{Title: c.Name}
-	notices := r.allNotices()
 	for i, p := range c.Points {
-		primary := p.figure(r.Metric)
 		efficiency := r.efficiencyCell(c, i)
 		if r.scales() {
 			efficiency = ""
@@ -204,22 +200,9 @@ func (r *Result) section(c *Curve) human.Section {
 		if i > 0 && p.CeilingEfficiency != nil {
 			efficiency = wholePercent(*p.CeilingEfficiency)
 		}
-		t.Put(r.pointCell(c, &p),
-			human.Shown(p.shown[r.Metric].String()).
-				With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).With("value", primary.number()),
-			human.Shown(primary.spread()), human.Shown(p.Step.factor()).With("step_ratio", p.Step.number()),
-			human.Shown(efficiency), human.Shown(p.Against.factor()).With("change_ratio", p.Against.number()), human.Shown(p.text(cpusUsed)),
-			human.Shown(p.text(beside)),
-			tables.WithNotices(human.Shown(p.verdictText()).With("limited_by", p.LimitedBy).With("verdict", p.Verdict), notices).
-				With("skew_ratio", p.figure(skew).number()).With("bounds", p.bounds(r.Metric)).With("connections", tables.If(p.Connections > 0, p.Connections)).
-				WithAdded("migration_s", p.figure(migration).number()).WithAdded("p99_outside_us", cmp.Or(p.figure(outsideP99), p.figure(p99)).number()).
-				WithAdded("efficiency_ratio", p.Efficiency.number()).WithAdded("server_cpus", p.figure(cpusUsed).number()).
-				WithAdded("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
-				WithAdded("migration_bytes_per_s", p.figure(dataRate).number()).
-				WithAdded("redirects_moved", p.figure("redirects.moved").number()).
-				WithAdded("redirects_ask", p.figure("redirects.ask").number()).
-				WithAdded("redirects_tryagain", p.figure("redirects.tryagain").number()).
-				WithAdded("ceiling_ops_per_s", p.Ceiling).WithAdded("ceiling_efficiency_ratio", p.CeilingEfficiency).WithAdded("stopped_by", c.StoppedBy))
+		t.Add(p.Value, p.figure(r.Metric).String(), p.Figures[r.Metric].spread(), p.Step.factor(), efficiency, p.Against.factor(),
+			p.text(cpusUsed), p.text(beside), p.verdictText())
+		t.Data = append(t.Data, r.summaryRow(&p))
 	}
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))
@@ -238,53 +221,10 @@ func (r *Result) section(c *Curve) human.Section {
 
 // text returns a figure of the point, or "" if it has none.
 func (p *Point) text(metric string) string {
-	if f := p.shown[metric]; f.Known {
+	if f := p.figure(metric); f.Known {
 		return f.String()
 	}
 	return ""
-}
-
-// bounds names the columns of a point's row whose values are no plain measurements.
-func (p *Point) bounds(primary string) string {
-	var bounds []string
-	for _, c := range []struct{ column, metric string }{
-		{"throughput_ops_per_s", throughput}, {"p50_us", p50}, {"p99_us", p99}, {"value", primary},
-		{"migration_s", migration}, {"migration_bytes_per_s", dataRate},
-		{"redirects_moved", "redirects.moved"}, {"redirects_ask", "redirects.ask"}, {"redirects_tryagain", "redirects.tryagain"},
-	} {
-		bounds = p.appendBound(bounds, c.column, c.metric)
-	}
-	return strings.Join(bounds, " ")
-}
-
-// appendBound appends the column of a metric with its kind, unless that is a plain measurement.
-func (p *Point) appendBound(bounds []string, column, metric string) []string {
-	if f := p.shown[metric]; f.Known {
-		return append(bounds, tables.Value{Column: column, Bound: tables.FigureValue(f).Bound}.Bounded()...)
-	}
-	return bounds
-}
-
-// pointCell returns the first cell of a point's row, with what identifies it and its metrics.
-func (r *Result) pointCell(c *Curve, p *Point) human.Cell {
-	second := ""
-	if len(r.Varied) > 1 {
-		second = r.Varied[1].Name
-	}
-	cell := tables.SystemCell(p.Value, r.Started, p.target, p.Product).With("name", c.System).With("workload", r.Workload).
-		With("setting", r.Varied[0].Name).With("setting_value", p.Value).With("second_setting", second).With("second_value", c.Second)
-	throughputLow, throughputHigh := tables.Bounds(p.Figures[throughput].Interval)
-	p99Low, p99High := tables.Bounds(p.Figures[p99].Interval)
-	return cell.With("throughput_ops_per_s", p.figure(throughput).number()).
-		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
-		With("p50_us", p.figure(p50).number()).With("p99_us", p.figure(p99).number()).With("p99_low_us", p99Low).With("p99_high_us", p99High)
-}
-
-func (e *Estimate) number() *float64 {
-	if e == nil {
-		return nil
-	}
-	return &e.Value
 }
 
 // text formats a ratio.
@@ -296,8 +236,8 @@ func (e *Estimate) text(format func(float64) string) string {
 }
 
 // spread returns the longer arm of the interval, as a share of the value.
-func (e *Estimate) spread() string {
-	if e == nil || e.Interval == nil {
+func (e Estimate) spread() string {
+	if e.Interval == nil {
 		return ""
 	}
 	return human.Percent(e.Interval.High/e.Value - 1)

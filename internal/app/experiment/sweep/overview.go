@@ -23,7 +23,7 @@ func (r *Result) overview() human.Section {
 	var marks footnotes
 	t := table(&marks).WithoutEmpty()
 	notes := marks.lines()
-	hasRatios := slices.ContainsFunc(t.Rows, func(row []string) bool { return strings.Contains(strings.Join(row[1:], ""), "×") })
+	hasRatios := r.has(func(p Point) bool { return p.overFirst != nil })
 	if hasRatios && r.Rounds < compare.MinRuns {
 		notes = append(notes, fmt.Sprintf("× is the ratio to the first row; ~: untested, which needs --runs %d", compare.MinRuns))
 	} else if hasRatios {
@@ -41,23 +41,13 @@ func (r *Result) overview() human.Section {
 	if r.has(func(p Point) bool { return p.sample != nil && assess.MigrationSetsThroughput(p.sample) }) {
 		notes = append(notes, "throughput: of the whole run, which includes the migration")
 	}
-	if most := r.medianOfMoves(); most > 1 {
+	if most := slices.Max(lists.Map(r.points(), func(p Point) int { return p.MedianOfMoves })); most > 1 {
 		notes = append(notes, fmt.Sprintf("migration time: the median of up to %d moves in a run, back and forth", most))
 	}
 	if len(r.journal.Systems) == 1 && !r.hasFigure(migration) && !r.scales() {
 		notes = append(notes, "no slot migrated: add --migrate 100, with --nodes 2 or more")
 	}
 	return human.Section{Role: human.Answer, Lead: r.conditions(), Table: t, Notes: human.Say(notes...)}
-}
-
-// medianOfMoves returns the largest number of moves whose median is a migration time.
-func (r *Result) medianOfMoves() (most int) {
-	for _, c := range r.Curves {
-		for _, p := range c.Points {
-			most = max(most, p.MedianOfMoves)
-		}
-	}
-	return most
 }
 
 // conditions says on which CPUs the sweep ran, and whether it had fewer keys than its workload.
@@ -96,30 +86,26 @@ func (r *Result) tabled() []string {
 
 // sheet returns the table as CSV, with a row for each point.
 func (r *Result) sheet() human.Section {
-	var sheet tables.Sheet
-	var points []Point
-	for _, c := range r.Curves {
-		for _, p := range c.Points {
-			name := r.Varied[0].at(p.Value)
-			if len(r.Curves) > 1 {
-				name = c.Name + ", " + name
-			}
-			sheet = append(sheet, tables.SheetRow{Name: name})
-			points = append(points, p)
+	points := r.points()
+	sheet := make(tables.Sheet, len(points))
+	for i, p := range points {
+		sheet[i].Name = r.Varied[0].at(p.Value)
+		if len(r.Curves) > 1 {
+			sheet[i].Name = p.curve.Name + ", " + sheet[i].Name
 		}
 	}
 	for _, metric := range r.tabled() {
 		for i, p := range points {
 			if f, doubt := p.inCell(metric, metric == r.Metric); f.Known {
-				sheet.Put(i, tables.FigureValue(f), strings.Fields(doubt)...)
+				sheet.Put(i, tables.FigureField(f), strings.Fields(doubt)...)
 			}
 			if metric == r.Metric && r.scales() {
-				sheet.Put(i, tables.Value{Column: "efficiency_ratio", Of: p.Efficiency.number()}, strings.Fields(p.doubt)...)
+				sheet.Put(i, human.Field{Name: "efficiency_ratio", Value: p.Efficiency.number()}, strings.Fields(p.doubt)...)
 			}
 		}
 	}
 	for i, p := range points {
-		sheet.Put(i, tables.Value{Column: "verdict", Of: cmp.Or(p.Verdict, "no result")})
+		sheet.Put(i, human.Field{Name: "verdict", Value: cmp.Or(p.Verdict, "no result")})
 	}
 	return sheet.Section()
 }
@@ -138,11 +124,7 @@ func (r *Result) byMetric(marks *footnotes) *human.Table {
 		for i, p := range c.Points {
 			row := []string{r.label(c.System, p.Value, c.Second)}
 			for _, metric := range metrics {
-				if metric == r.Metric {
-					row = append(row, r.primaryCells(&c, i, marks)...)
-				} else {
-					row = append(row, p.cell(metric, marks))
-				}
+				row = append(row, r.cells(&c, i, metric, marks)...)
 			}
 			t.Add(row...)
 		}
@@ -159,18 +141,7 @@ func (r *Result) label(system string, values ...string) string {
 	return text
 }
 
-// titles holds the titles that the table of a comparison has in place of a metric's own.
-var titles = map[string]string{
-	p50: "p50 latency", p99: "p99 latency", migration: "migration time", dataRate: "data rate", redirects: "redirects",
-	pause: "longest pause", duringP99: "p99 in migration",
-}
-
-func (r *Result) titleOf(metric string) string {
-	if metric == pause && r.Rounds > 1 {
-		return "typical pause"
-	}
-	return cmp.Or(titles[metric], metricNamed(metric).Title)
-}
+func (r *Result) titleOf(metric string) string { return assess.Named(metric).RowTitle(r.Rounds > 1) }
 
 // bySystem returns a row for each value of the first setting, and for each curve its primary metric,
 // a ratio and the skew.
@@ -183,11 +154,11 @@ func (r *Result) bySystem(marks *footnotes) *human.Table {
 	for i, value := range r.Varied[0].Values {
 		row := []string{value}
 		for _, c := range r.Curves {
-			row = append(row, r.primaryCells(&c, i, marks)...)
+			row = append(row, r.cells(&c, i, r.Metric, marks)...)
 			if r.Metric == skew {
 				row = append(row, "")
 			} else {
-				row = append(row, c.Points[i].cell(skew, marks))
+				row = append(row, r.cells(&c, i, skew, marks)...)
 			}
 		}
 		t.Add(row...)
@@ -202,24 +173,29 @@ func (r *Result) ratioHead() string {
 	return ""
 }
 
-// primaryCells returns the primary metric of a point with its mark, and its ratio to the first point
-// or its efficiency.
-func (r *Result) primaryCells(c *Curve, i int, marks *footnotes) []string {
-	p, first := &c.Points[i], &c.Points[0]
-	ratio := ""
-	if r.scales() {
-		ratio = r.efficiencyCell(c, i)
-	} else if i > 0 && p.isMeasured(r.Metric) && first.isMeasured(r.Metric) {
-		ratio = p.over(first, len(c.Points)-1).factor()
+// cells returns a metric of a point with its mark. The primary one has a second cell, for its
+// efficiency or its ratio to the first point.
+func (r *Result) cells(c *Curve, i int, metric string, marks *footnotes) []string {
+	f, limit := c.Points[i].inCell(metric, metric == r.Metric)
+	switch text := f.String() + marks.of(limit); {
+	case metric == r.Metric && r.scales():
+		return []string{text, r.efficiencyCell(c, i)}
+	case metric == r.Metric:
+		return []string{text, c.Points[i].overFirst.factor()}
+	case !f.Known:
+		return []string{""}
+	case f.Metric != metric:
+		return []string{"max " + text}
+	default:
+		return []string{text}
 	}
-	return []string{p.shown[r.Metric].String() + marks.of(p.LimitedBy), ratio}
 }
 
 // inCell returns the figure that the table has for a metric, and the limit that its footnote names. The
 // slowest request stands in for the p99 of a migration that met too few.
 func (p *Point) inCell(metric string, isPrimary bool) (f assess.Figure, limit string) {
-	if f = p.shown[metric]; metric == duringP99 && !f.Known && !isPrimary {
-		f = p.shown[duringMax]
+	if f = p.figure(metric); metric == duringP99 && !f.Known && !isPrimary {
+		f = p.figure(duringMax)
 	}
 	if isPrimary {
 		return f, p.LimitedBy
@@ -227,20 +203,8 @@ func (p *Point) inCell(metric string, isPrimary bool) (f assess.Figure, limit st
 	return f, lists.ValueOr(f.Doubt(), assess.Caveat{}).Cause
 }
 
-// cell returns a further figure with the mark of its doubt, or "".
-func (p *Point) cell(metric string, marks *footnotes) string {
-	switch f, limit := p.inCell(metric, false); {
-	case !f.Known:
-		return ""
-	case f.Metric != metric:
-		return "max " + f.String() + marks.of(limit)
-	default:
-		return f.String() + marks.of(limit)
-	}
-}
-
 func (r *Result) hasFigure(metric string) bool {
-	return r.has(func(p Point) bool { return p.figure(metric) != nil })
+	return r.has(func(p Point) bool { return p.figure(metric).Known })
 }
 
 func (p *Point) isMeasured(metric string) bool { return p.Figures[metric].Kind == assess.Measured }

@@ -1,14 +1,17 @@
 package sweep
 
 import (
+	"cmp"
 	"io"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/tables"
@@ -58,51 +61,69 @@ func (r *Result) JSON() any {
 
 // CSV implements experiment.Content. It has a line for each point.
 func (r *Result) CSV(w io.Writer) error {
-	head := []string{"system"}
-	for _, s := range r.Varied {
-		head = append(head, s.Name)
+	return output.WriteFields(w, lists.Map(r.points(), r.csvRow))
+}
+
+func (r *Result) csvRow(p Point) []human.Field {
+	row := human.Text("system", p.curve.System)
+	for i, s := range r.Varied {
+		row = row.With(s.Name, []string{p.Value, p.curve.Second}[i])
 	}
-	head = append(head, "product", "runs", "verdict", "limited_by")
+	row = row.With("product", p.Product).With("runs", len(p.Runs)).With("verdict", p.Verdict).With("limited_by", p.LimitedBy)
 	for _, m := range r.metrics() {
-		head = append(head, m.Name, m.Name+"_low", m.Name+"_high")
+		row.Fields = append(row.Fields, p.estimate(m.Name).fields(m.Name)...)
 	}
-	for _, name := range []string{"step", "efficiency", "against"} {
-		head = append(head, name, name+"_low", name+"_high")
-	}
-	rows := [][]string{append(head, "bounds", "migration_median_of", "slot_skew", "ceiling", "ceiling_efficiency", "stopped_by")}
-	for _, c := range r.Curves {
-		for _, p := range c.Points {
-			texts := slices.Concat([]string{c.System, p.Value, c.Second}[:1+len(r.Varied)], []string{p.Product})
-			row := append(texts, strconv.Itoa(len(p.Runs)), p.Verdict, p.LimitedBy)
-			var bounds []string
-			for _, m := range r.metrics() {
-				row = append(row, p.figure(m.Name).cells()...)
-				bounds = p.appendBound(bounds, m.Name, m.Name)
-			}
-			row = slices.Concat(row, p.Step.cells(), p.Efficiency.cells(), p.Against.cells(), []string{strings.Join(bounds, " "), ""})
-			if p.MedianOfMoves > 0 {
-				row[len(row)-1] = strconv.Itoa(p.MedianOfMoves)
-			}
-			rows = append(rows, append(row, numberCell(p.figure(skew).number()), numberCell(p.Ceiling), numberCell(p.CeilingEfficiency), c.StoppedBy))
-		}
-	}
-	return output.WriteCSV(w, rows)
+	row.Fields = slices.Concat(row.Fields, p.Step.fields("step"), p.Efficiency.fields("efficiency"), p.Against.fields("against"))
+	return row.With("bounds", tables.BoundsOf(row.Fields)).With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
+		With("slot_skew", numberCell(p.estimate(skew).number())).With("ceiling", numberCell(p.Ceiling)).
+		With("ceiling_efficiency", numberCell(p.CeilingEfficiency)).With("stopped_by", p.curve.StoppedBy).Fields
 }
 
-// figure returns a metric of a point, or nil.
-func (p *Point) figure(metric string) *Estimate {
-	if e, ok := p.Figures[metric]; ok {
-		return &e
+// summaryColumns holds the columns of csv-summary. Only append.
+const summaryColumns = `time target product version name workload setting setting_value second_setting second_value throughput_ops_per_s
+	throughput_low_ops_per_s throughput_high_ops_per_s p50_us p99_us p99_low_us p99_high_us metric unit value step_ratio change_ratio limited_by
+	verdict notices skew_ratio bounds connections migration_s p99_outside_us efficiency_ratio server_cpus migration_median_of
+	migration_bytes_per_s redirects_moved redirects_ask redirects_tryagain ceiling_ops_per_s ceiling_efficiency_ratio stopped_by`
+
+// summaryRow returns the row of a point in csv-summary.
+func (r *Result) summaryRow(p *Point) []human.Field {
+	throughputLow, throughputHigh := tables.Bounds(p.Figures[throughput].Interval)
+	p99Low, p99High := tables.Bounds(p.Figures[p99].Interval)
+	row := tables.SystemCell("", r.Started, p.target, p.Product).With("name", p.curve.System).With("workload", r.Workload).
+		With("setting", r.Varied[0].Name).With("setting_value", p.Value).With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).
+		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
+		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("limited_by", p.LimitedBy).With("verdict", p.Verdict).
+		With("step_ratio", p.Step.number()).With("change_ratio", p.Against.number()).With("efficiency_ratio", p.Efficiency.number()).
+		With("connections", tables.If(p.Connections > 0, p.Connections)).With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
+		With("ceiling_ops_per_s", p.Ceiling).With("ceiling_efficiency_ratio", p.CeilingEfficiency).With("stopped_by", p.curve.StoppedBy)
+	if len(r.Varied) > 1 {
+		row = row.With("second_setting", r.Varied[1].Name).With("second_value", p.curve.Second)
 	}
-	return nil
+	row = tables.WithFigures(tables.WithNotices(row, r.allNotices()), p.figure, p.figure(outsideP99).Known)
+	primary := human.Field{Name: "value", Value: p.estimate(r.Metric).number(), Bound: p.figure(r.Metric).Bound()}
+	return tables.Select(summaryColumns, append(row.Fields, primary))
 }
 
-// cells returns the value and the ends of the interval, or "" for what is missing.
-func (e *Estimate) cells() []string {
-	if e == nil || e.Interval == nil {
-		return []string{numberCell(e.number()), "", ""}
+// estimate returns a metric of a point, or nil.
+func (p *Point) estimate(metric string) *Estimate {
+	return tables.If(p.figure(metric).Known, p.Figures[metric])
+}
+
+// fields returns the value and the ends of the interval, with all their digits.
+func (e *Estimate) fields(name string) []human.Field {
+	known := cmp.Or(e, &Estimate{})
+	low, high := tables.Bounds(known.Interval)
+	return []human.Field{
+		{Name: name, Value: numberCell(e.number()), Bound: known.assessed.Bound()},
+		{Name: name + "_low", Value: numberCell(low)}, {Name: name + "_high", Value: numberCell(high)},
 	}
-	return []string{numberCell(&e.Value), numberCell(&e.Interval.Low), numberCell(&e.Interval.High)}
+}
+
+func (e *Estimate) number() *float64 {
+	if e == nil {
+		return nil
+	}
+	return &e.Value
 }
 
 func numberCell(value *float64) string {

@@ -79,10 +79,10 @@ func (r *Result) scalingText(c *Curve) (text string) {
 		text += " loadgen stopped the curve, not the server: give it more CPUs, or a --pipeline."
 	case stoppedByKeys:
 		text += fmt.Sprintf(" The keys stopped the curve, not the server or loadgen: at cores %s, the slot skew is %s."+
-			" With -w uniform, only the server counts.", last.Value, last.shown[skew])
+			" With -w uniform, only the server counts.", last.Value, last.figure(skew))
 	case stoppedByServer:
 		text += " The server stopped the curve, not loadgen or the keys"
-		if used := last.figure(cpusUsed); used != nil {
+		if used := last.figure(cpusUsed); used.Known {
 			text += fmt.Sprintf(": it used %.1f of its %s CPUs", used.Value, last.Value)
 		}
 		text += "."

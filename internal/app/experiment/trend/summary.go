@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -38,12 +39,6 @@ func (h *History) origin() human.Origin {
 	return human.Origin{Subject: tables.Distinct(systems), Time: newest.Started, Version: newest.Tool}
 }
 
-// summaryColumns holds the metrics of the summary. The table of metrics has all.
-var summaryColumns = []struct{ metric, name string }{
-	{"p50", "p50_us"}, {"p99", "p99_us"}, {"p99.9", "p999_us"},
-	{"memory", "memory_bytes"}, {"migration", "migration_s"},
-}
-
 // summary returns a row for each series, with its latest values and the change that its
 // answer begins with.
 func (h *History) summary() *human.Table {
@@ -53,8 +48,8 @@ func (h *History) summary() *human.Table {
 		row := tables.SystemCell("", newest.Started, newest.Target, newest.Product+" "+newest.Version).
 			With("name", s.Name).With("labels", tables.Labels(newest.Labels)).With("runs", len(s.Runs))
 		row = row.With("throughput_ops_per_s", cmp.Or(s.ChosenRate, s.latest("throughput")))
-		for _, column := range summaryColumns {
-			row = row.With(column.name, s.latest(column.metric))
+		for _, metric := range []string{"p50", "p99", "p99.9", "memory", "migration"} { // the table of metrics has all
+			row = row.With(assess.Named(metric).Column(), s.latest(metric))
 		}
 		change := tables.CellsIf(false, s.changeCell(Change{}))[0]
 		if incidents := s.incidents(); len(incidents) > 0 {

@@ -23,9 +23,10 @@ const maxOrderBytes = 1 << 20
 
 // order is the content of order.json.
 type order struct {
-	Schema int         `json:"schema"`
-	Seed   uint64      `json:"seed"` // seed for the random order of the runs
-	Sides  []orderSide `json:"sides"`
+	Schema   int                `json:"schema"`
+	Seed     uint64             `json:"seed"` // seed for the random order of the runs
+	Sides    []orderSide        `json:"sides"`
+	Subjects map[string]Subject `json:"subjects,omitempty"` // of a Part
 
 	label string // of a Part, or ""
 }
@@ -83,8 +84,8 @@ func parseOrder(text []byte) (*order, error) {
 	return &o, nil
 }
 
-// readOrder returns the sides that an order file lists, with the records of their runs.
-func readOrder(dir, label string) ([]compare.Side, error) {
+// readOrder returns a report with only the sides that an order file lists, with the records of their runs.
+func readOrder(dir, label string) (*Report, error) {
 	path := filepath.Join(dir, labelled(OrderFile, label))
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -102,7 +103,7 @@ func readOrder(dir, label string) ([]compare.Side, error) {
 		}
 		sides[i] = compare.Side{Name: side.Name, Capacity: side.Capacity, Runs: runs, Failure: side.Failure}
 	}
-	return NumberSameNames(sides), nil
+	return &Report{Sides: NumberSameNames(sides), Subjects: o.Subjects, Folder: dir}, nil
 }
 
 // write writes order.json, and replaces the older file if there is one.

@@ -89,7 +89,11 @@ func explicitSides(words []string, dash int) ([]compare.Side, error) {
 // folder are grouped by configuration and target.
 func folderSides(word string) ([]compare.Side, error) {
 	if Reader.Holds(word) {
-		return readOrder(word, "")
+		found, err := readOrder(word, "")
+		if err != nil {
+			return nil, err
+		}
+		return found.Sides, nil
 	}
 	runs, err := readSide(word)
 	if err != nil {

@@ -20,8 +20,9 @@ import (
 type Report struct {
 	Comparison *compare.Comparison // nil if there are no runs, or they cannot be compared
 	Sides      []compare.Side
-	Folder     string // "" if the runs are not those of one experiment
-	Failed     error  // why the runs could not be compared, or the comparison not be kept
+	Subjects   map[string]Subject // as in Part
+	Folder     string             // "" if the runs are not those of one experiment
+	Failed     error              // why the runs could not be compared, or the comparison not be kept
 
 	// These are known only to the experiment that made the runs.
 	Partial int    // number of runs that are partial or have errors
@@ -47,7 +48,7 @@ func (r *Report) WriteSummary(w io.Writer, o report.Options) error {
 
 // conclude compares the finished runs, and stores the result.
 func (s *series) conclude() *Report {
-	found := &Report{Sides: explainMissing(s.sides), Folder: s.runner.Folder, Partial: s.partial, Longer: s.longer}
+	found := &Report{Sides: explainMissing(s.sides), Subjects: s.order.Subjects, Folder: s.runner.Folder, Partial: s.partial, Longer: s.longer}
 	if !s.hasRuns() {
 		return found
 	}
@@ -61,7 +62,7 @@ func (s *series) conclude() *Report {
 		c.Gates = append(first.Judge(s.gatesOfFirst()), c.Judge(s.Gates)...)
 	}
 	found.Comparison = c
-	found.Failed = keepComparison(s.runner.Path(labelled(ComparisonFile, s.Part.label())), c)
+	found.Failed = keepComparison(s.runner.Path(labelled(ComparisonFile, s.order.label)), c)
 	return found
 }
 
@@ -98,7 +99,7 @@ func HoldsPart(dir, label string) bool {
 
 // ReadPart is Reader.Read for the Part with a label. primary applies if no comparison was stored.
 func ReadPart(dir, label string, primary *compare.Metric) (*Report, error) {
-	sides, err := readOrder(dir, label)
+	found, err := readOrder(dir, label)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +115,7 @@ func ReadPart(dir, label string, primary *compare.Metric) (*Report, error) {
 	}
 	// They may have accepted errors. One that this release cannot parse only has its stored outcome.
 	options.Gates, _ = compare.ParseGates(lists.Map(stored.Gates, func(g compare.GateResult) string { return g.Gate }))
-	found := &Report{Sides: explainMissing(sides), Folder: dir}
+	found.Sides = explainMissing(found.Sides)
 	if found.Comparison, found.Failed = compare.Compare(found.Sides, options); found.Failed == nil {
 		found.Comparison.Gates = stored.Gates
 	}

@@ -4,6 +4,7 @@
 package versus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,15 +64,14 @@ type Part struct {
 	// Folder returns the name of the folder of a side's run. Repetitions count from 0.
 	Folder func(side, repetition int) string
 	// Keep adds the other experiment's files to a folder that has got a record.
-	Keep func(dir string) error
+	Keep     func(dir string) error
+	Subjects map[string]Subject // by the names of the sides
 }
 
-// label returns "" for a comparison that is no part.
-func (p *Part) label() string {
-	if p == nil {
-		return ""
-	}
-	return p.Label
+// Subject says what a side of a Part measures. A side that fails may leave no record of that.
+type Subject struct {
+	System   string `json:"system"`
+	Strategy string `json:"strategy"`
 }
 
 // Prepare implements experiment.Experiment.
@@ -143,7 +143,8 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	s := &series{Experiment: e, runner: runner, progress: runner.Progress, stalls: make([]time.Duration, len(e.Sides))}
 	s.common = make([]engine.Common, len(e.Sides))
 	s.datasets = make([]*run.Dataset, len(e.Sides))
-	s.order = order{Schema: orderSchema, Seed: lists.ValueOr(e.Sides[0].Options.Seed, run.DefaultSeed), label: e.Part.label()}
+	part := cmp.Or(e.Part, &Part{})
+	s.order = order{Schema: orderSchema, Seed: lists.ValueOr(e.Sides[0].Options.Seed, run.DefaultSeed), Subjects: part.Subjects, label: part.Label}
 	for _, c := range e.Sides {
 		s.order.Sides = append(s.order.Sides, orderSide{Name: c.Name, Runs: []string{}})
 		s.sides = append(s.sides, compare.Side{Name: c.Name})

@@ -3,7 +3,6 @@ package search
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -19,25 +18,13 @@ import (
 
 // Objective is an upper limit for one metric of the response time.
 type Objective struct {
-	Metric    string // a key of metrics
+	Metric    string // one of assess.Quantiles
 	Limit     time.Duration
 	Inclusive bool // the limit itself meets the objective
 }
 
-// metrics maps each metric's name to a function that returns its value.
-var metrics = map[string]func(results.Latency) float64{
-	"mean":   func(l results.Latency) float64 { return l.Mean },
-	"p50":    func(l results.Latency) float64 { return l.P50 },
-	"p90":    func(l results.Latency) float64 { return l.P90 },
-	"p95":    func(l results.Latency) float64 { return l.P95 },
-	"p99":    func(l results.Latency) float64 { return l.P99 },
-	"p99.9":  func(l results.Latency) float64 { return l.P999 },
-	"p99.99": func(l results.Latency) float64 { return l.P9999 },
-	"max":    func(l results.Latency) float64 { return l.Max },
-}
-
 // gateMetrics describes the metrics to the parser.
-var gateMetrics = gate.Table(lists.Map(slices.Sorted(maps.Keys(metrics)), func(name string) gate.Metric {
+var gateMetrics = gate.Table(lists.Map(slices.Sorted(slices.Values(assess.Quantiles)), func(name string) gate.Metric {
 	return gate.Metric{Name: name, Unit: gate.Micros, OneSided: true}
 }))
 
@@ -62,7 +49,7 @@ func ParseObjectives(text string) ([]Objective, error) {
 }
 
 // Of returns the metric that the objective limits, in microseconds.
-func (o Objective) Of(l results.Latency) float64 { return metrics[o.Metric](l) }
+func (o Objective) Of(l results.Latency) float64 { return assess.Named(o.Metric).Of(l) }
 
 // String returns the objective in the form that ParseObjectives accepts.
 func (o Objective) String() string {

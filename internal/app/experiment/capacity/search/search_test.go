@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/text/gate"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 func TestParseObjectives(t *testing.T) {
@@ -32,7 +33,7 @@ func FuzzParseObjectives(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		all, err := ParseObjectives(text)
 		for _, o := range all {
-			if metrics[o.Metric] == nil || o.Limit <= 0 || o.Limit > maxObjective || err != nil {
+			if !slices.Contains(assess.Quantiles, o.Metric) || o.Limit <= 0 || o.Limit > maxObjective || err != nil {
 				t.Errorf("%q: %v, %v", text, all, err)
 			}
 		}
