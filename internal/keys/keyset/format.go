@@ -166,6 +166,7 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 		found.format = RDB
 		return found, nil
 	}
+	isCut := len(head) >= sniffBytes
 	head = found.skip(head, len(cliMessages.Find(head)))
 	if what := unpack.ForeignName(head); what != "" {
 		return found, notKeys(what)
@@ -185,6 +186,10 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 	if printedAnswer.Match(head) {
 		return found, notKeys("output of redis-cli that is not a list of keys")
 	}
+	if exportedDump.Match(head) {
+		return found, notKeys("the export of a desktop client, with each key and its DUMP in hexadecimal: " +
+			"give the server's URL, an RDB file, or the key names from redis-cli --scan instead")
+	}
 	if err := found.table(f, head); err != nil || found.format != Lines {
 		return found, err
 	}
@@ -196,7 +201,7 @@ func recognise(f Format, head []byte) (found recognition, err error) {
 		}
 		return found, nil
 	}
-	return found, found.lines(head)
+	return found, found.lines(head, isCut)
 }
 
 // notKeys returns the error for an input that contains something other than
@@ -226,13 +231,16 @@ func (found *recognition) log(head []byte) bool {
 }
 
 // lines sets the format to Lines. It returns an error if the lines do not look
-// like keys.
-func (found *recognition) lines(head []byte) (err error) {
+// like keys. isCut says that the input may go on after head.
+func (found *recognition) lines(head []byte, isCut bool) (err error) {
 	switch {
 	case looksLikeBinary(head):
 		return notKeys(fmt.Sprintf("binary data of an unknown format (it begins with %s)", snippet(head[:min(len(head), 16)])))
 	case looksLikeObject(head):
 		return notKeys(`JSON with no recognisable keys: want one object with a "key" per line, or a list of such objects (jq -c to_entries makes one from an object whose names are the keys)`)
+	}
+	if end := bytes.LastIndexByte(head, '\n'); isCut && end >= 0 {
+		head = head[:end+1] // a part of a line lacks what all whole lines have in common
 	}
 	if c, remark := oneColumn(head); c != nil {
 		found.csv, found.format, found.remark = c, CSV, remark

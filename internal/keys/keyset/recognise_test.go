@@ -304,6 +304,24 @@ func TestForeignTexts(t *testing.T) {
 	}
 }
 
+// TestLongForeignTexts has more lines than the format is recognised from, and cuts them at different places.
+func TestLongForeignTexts(t *testing.T) {
+	const trailer = "0a00c1d2e3f405162738"
+	for _, c := range []struct{ line, want string }{
+		{"6b31,000178" + trailer + ",-1\n", "desktop client"},
+		{"6b31,000178" + trailer + ",5000\r\n", "desktop client"},
+		{"6b31,000178" + trailer + "\n", "desktop client"},
+		{"6b31,00" + strings.Repeat("78", sniffBytes) + trailer + ",-1\n", "desktop client"},
+		{"user:" + strings.Repeat("1", 200) + ",a,b\n", "a table with 3 columns"},
+		{"'user:" + strings.Repeat("1", 200) + "'\n", "single quotes"},
+	} {
+		text := strings.Repeat(c.line, 1+sniffBytes/len(c.line))
+		if _, err := recognise(Auto, []byte(text[:sniffBytes])); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%.40q: %v, want %q", c.line, err, c.want)
+		}
+	}
+}
+
 // TestTailOfLog reads the end of a log. Its first line is incomplete, and must
 // be the only line that is left out.
 func TestTailOfLog(t *testing.T) {
