@@ -285,7 +285,7 @@ func (r *Report) noticesOfNearMiss() notice.List {
 // sayMemoryGap admits a difference in memory that has passed its test.
 func (r *Report) sayMemoryGap() string {
 	c := &r.Present.Checks[0]
-	if !c.Agrees || c.gap() == 0 {
+	if c.gap() == 0 {
 		return ""
 	}
 	return fmt.Sprintf(" Its memory is off by %s a node, which the test tolerates.", human.Bytes(c.gap()/float64(r.options.Observed.Nodes)))
@@ -294,10 +294,10 @@ func (r *Report) sayMemoryGap() string {
 // sayPresent says what the model was tested on.
 func (r *Report) sayPresent() string {
 	switch {
-	case r.Present != nil && r.sayChecks(true) != "":
-		return "The model agrees with the recorded server on " + r.sayChecks(true) + "." + r.sayMemoryGap()
+	case r.disagrees():
+		return "The model disagrees with the recorded server on " + r.sayChecks(false) + "."
 	case r.Present != nil:
-		return "The model disagrees with the recorded server."
+		return "The model agrees with the recorded server on " + r.sayChecks(true) + "." + r.sayMemoryGap()
 	case r.options.Unmodelled != "":
 		return "No, since the recorded server is " + r.options.Unmodelled + ", which the model does not describe."
 	case r.lacksWrites():

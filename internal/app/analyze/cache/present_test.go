@@ -90,6 +90,9 @@ func TestTheModelIsTestedOnTheRecordedServer(t *testing.T) {
 			strings.Contains(string(answer), `"hit_ratio":null`) == confident || (r.Sheet()[1][3] != "") != confident {
 			t.Errorf("%s: %v, %v, %s, %v", c.name, r.Present, doubts, answer, err)
 		}
+		if tested := r.sayPresent(); strings.Contains(tested, " agrees") != c.agrees || strings.Contains(tested, "disagrees") == c.agrees {
+			t.Errorf("%s: %s", c.name, tested)
+		}
 	}
 }
 
