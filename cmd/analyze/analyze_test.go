@@ -179,7 +179,7 @@ func TestFailures(t *testing.T) {
 		t.Errorf("exit %d, %q, %q", code, stdout, stderr)
 	}
 	code, stdout, stderr = analyze(t, "a\n", "keys", "-", "--by", "ops")
-	if code != exitFailed || stdout != "" || !strings.Contains(stderr, "have no operations") {
+	if code != exitFailed || stdout != "" || !strings.Contains(stderr, "have no operations") || strings.Contains(stderr, "CONFIG SET") {
 		t.Errorf("exit %d, %q, %q", code, stdout, stderr)
 	}
 	code, _, stderr = analyze(t, "a\n\"b\n", "keys", "-")
