@@ -277,6 +277,9 @@ func (h *headline) hints() human.Section {
 	default:
 		legend = human.Say("Slot skew: requests of the busiest node / mean of all nodes.")
 	}
+	if slices.ContainsFunc(h.records(), skewIsNotTheUsers) {
+		legend = append(legend, human.Say(generatedSkewText)...)
+	}
 	return human.Section{ID: tables.HintsID, Role: human.Detail, Notes: slices.Concat(legend, h.atomicHint(), h.realMoveHint())}
 }
 

@@ -52,10 +52,8 @@ func (c *column) remark(metric string) string {
 		return "of " + human.Counted(orZero(rec.Events[0].During).Samples, "request")
 	case metric == "during.p99":
 		return beforeText(rec, c.figure(metric).Value)
-	case metric == "skew" && c.skewChanged():
-		return clauses("busiest node / mean, before → after the moves", chanceText(rec.Skew.Ops))
 	case metric == "skew":
-		return clauses("busiest node / mean", chanceText(rec.Skew.Ops))
+		return skewRemark(rec, c.skewChanged())
 	case metric == "hits":
 		return hitsSentence(rec)
 	}
@@ -199,12 +197,4 @@ func beforeText(rec *results.Record, during float64) string {
 		}
 	}
 	return ""
-}
-
-// chanceText returns the largest skew that chance explains, if that is known.
-func chanceText(s results.NodeSkew) string {
-	if s.BandHigh == 0 {
-		return ""
-	}
-	return "by chance ≤" + human.Ratio(s.BandHigh)
 }

@@ -123,10 +123,14 @@ func skewSection(rec *results.Record) human.Section {
 		}
 		t.Add("counts by slot", agreement)
 	}
-	if text := skewText(k); text != "" {
+	if text := skewText(rec); text != "" {
 		t.Add("conclusion", text)
 	}
-	return human.Section{ID: sectionSkew, Title: "Slot skew", Table: t}
+	s := human.Section{ID: sectionSkew, Title: "Slot skew", Table: t}
+	if skewIsNotTheUsers(rec) {
+		s.Lead = human.Say(generatedSkewText)
+	}
+	return s
 }
 
 func hottestSlots(all []results.HotSlot) string {
@@ -193,14 +197,6 @@ func evenSpreadText(s results.NodeSkew) string {
 		return "the ratio for random keys is not known"
 	}
 	return fmt.Sprintf("chance gives %s–%s", human.Ratio(s.BandLow), human.Ratio(s.BandHigh))
-}
-
-// skewText describes the skew in a sentence.
-func skewText(k results.Skew) string {
-	if k.Ops.Nodes > 1 && k.Ops.BandHigh > 0 {
-		return "operations by node: " + unevenness(k.Ops)
-	}
-	return k.Reading
 }
 
 // replicationLine says how far the replicas lagged behind their primaries. It

@@ -43,7 +43,10 @@ func slotsPicture(rec *results.Record) []human.Picture {
 			c.Fullest = i
 		}
 	}
-	c.Finding = slotsFinding(&c, before, rec.Skew.Ops)
+	c.Finding = slotsFinding(&c, before, rec)
+	if skewIsNotTheUsers(rec) {
+		c.Finding = generatedSkewText + " " + c.Finding
+	}
 	return picture("slots", c, hottestSlotsTable(rec))
 }
 
@@ -71,9 +74,9 @@ func slotTags(k results.Skew) map[int]string {
 	return names
 }
 
-// slotsFinding names the busiest node under the owners of the start. Its hottest slot is the cause
-// if half of what the node has above the mean would go with that slot's requests spread over all slots, as in analyze.
-func slotsFinding(c *plot.Slots, owners []int, skew results.NodeSkew) string {
+// slotsFinding names the busiest node under the owners of the start. Its hottest slot or its number
+// of slots is the cause if half of what the node has above the mean would go without that, as in analyze.
+func slotsFinding(c *plot.Slots, owners []int, rec *results.Record) string {
 	total := lists.SumOf(c.Nodes, func(n plot.SlotOwner) float64 { return n.Load })
 	nodes := len(c.Nodes) - c.Joined
 	if nodes < 2 || total == 0 {
@@ -95,11 +98,16 @@ func slotsFinding(c *plot.Slots, owners []int, skew results.NodeSkew) string {
 			hottest, most = s, load
 		}
 	}
-	slotExcess := most * (1 - ownedShare)
+	slotExcess := most * (1 - 1/float64(nodes))
+	ownedExcess := (total - most) * (ownedShare - 1/float64(nodes))
 	nodeExcess := busiest.Load - total/float64(nodes)
 	switch {
-	case !uneven(skew) || 2*slotExcess < nodeExcess:
+	case ownedShare*float64(nodes) > maxEqualSlots && ownedExcess >= max(slotExcess, nodeExcess/2):
+		return text + " Cause: it owns more slots."
+	case !uneven(rec.Skew.Ops) || 2*slotExcess < nodeExcess:
 		return text
+	case skewIsNotTheUsers(rec):
+		return text + fmt.Sprintf(" The load's own keys in slot %d cause that.", hottest)
 	case c.Names[hottest] != "":
 		return text + " Cause: the hash tag " + c.Names[hottest] + "."
 	}

@@ -25,6 +25,7 @@ func TestSlotChartNamesTheCause(t *testing.T) {
 	} {
 		ops := c.slots[0] + c.slots[1] + c.slots[2] + c.slots[3]
 		rec := &results.Record{
+			Target: results.Target{Launched: true},
 			Nodes: []results.Node{
 				{Addr: "a", Ops: 40, Ranges: []results.SlotRange{{0, 3}}},
 				{Addr: "b", Ops: 5, Ranges: []results.SlotRange{{4, 7}}},
