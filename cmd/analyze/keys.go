@@ -30,7 +30,8 @@ const keysExamples = `  # how evenly are the keys spread over slots and nodes, a
   analyze keys dump.rdb
   analyze keys dump.rdb --format html > keys.html
 
-  # every slot with its node, for a spreadsheet
+  # for a spreadsheet: the table of nodes, and every slot with its node
+  analyze keys dump.rdb --format csv-table > nodes.csv
   analyze keys dump.rdb --format csv-slots > slots.csv
 
   # 12 nodes, three slot counts, as JSON
@@ -122,17 +123,19 @@ Inputs may be compressed with gzip, zstd, lz4 or bzip2, be tar or zip archives,
 or be text in UTF-16. An input that looks like something else, such as an error
 page, is refused, unless --input names its format.
 
-The report has the key patterns that take the most (* stands for an id),
+The report has the slot skew, the largest key patterns (* stands for an id),
 suggested improvements, and a bar for each node. --prefix shop:cart: shows the
 patterns below a prefix, --format html draws all slots and the patterns, and
 --details adds the hottest slots, hash tags, types and times to live. A terminal
 gets a summary, unless --details, --format or --top is given.
 
 It compares the fullest node with the mean, and shows next to it ("by chance")
-the band in which random hashing stays 95 % of the time. For that band, the keys
-keep their weights, and those of a hash tag fall on a slot together. A key, a
-hash tag or the number of slots is named as the cause only if at least half of
-the excess goes without it; the band then leaves out that key or tag.
+the band in which random hashing stays 95 % of the time. For that band, nodes
+have equal slots, keys keep their weights, and those of a hash tag fall on a
+slot together. A key, a hash tag or the number of slots is named as the cause
+only if at least half of that node's excess goes without it; the band then
+leaves out the keys and tags that stand out. Without such a cause, a node above
+the band is shown with its largest key or tag.
 
 --details splits the excess of the fullest node into its parts: more than its
 share of the slots, the keys and hash tags that stand out from the others, and
@@ -215,7 +218,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.StringVar(&o.prefix, "prefix", "", "show the key patterns below this prefix, such as shop:cart: or 'user:*:'")
 	flags.BoolVar(&o.details, "details", false, "show the whole report, with slots, nodes, hash tags, types and TTLs")
-	o.output.add(cmd, "skew", "nodes", "causes", "spread", "slots", "tags", "types", "ttls", "memory", "commands", "threads", "thread-skew")
+	o.output.add(cmd, "table", "skew", "nodes", "causes", "spread", "slots", "tags", "types", "ttls", "memory", "commands", "threads", "thread-skew")
 	o.dragonfly.add(flags)
 	o.reading.add(flags)
 	addSince(flags, &o.since)

@@ -75,3 +75,29 @@ func TestAnExportThatWasCutShortLacksNodes(t *testing.T) {
 	head := strings.Join(rows[:1+len(keys)-len(shard(keys, 2, 3))], "")
 	expect(t, []string{"keys", writeFile(t, "head.csv", head)}, "on 2 nodes", "#missing_keys")
 }
+
+// TestTheReportBeginsWithTheSlotSkew has the keys b, c and a on the first, second and third node.
+func TestTheReportBeginsWithTheSlotSkew(t *testing.T) {
+	const keys = "key,bytes,ops\nb,400,1\nc,100,1\na,100,8\n"
+	for flags, want := range map[string]string{
+		"":            "Slot skew: 2.000 by bytes, on node 0 of 3 (assumed): the key b.\n",
+		"--by ops":    "Slot skew: 2.400 by requests, on node 2 ",
+		"--by keys":   "Slot skew: 1.000 by keys, ",
+		"--nodes 3,6": "Slot skew: 2.000 and 4.000 by bytes, on 3 and 6 assumed nodes.\n",
+		"--nodes 1":   "3 keys take",
+		"--format csv-table": "node,keys,memory_bytes,requests,cpu_us,load_share,skew_ratio,nodes,slots,ranges,metric,topology_assumed,cause," +
+			"largest,largest_share,filter\n0,1,400,1,,0.6666667,2,3,5461,0-5460,bytes,true,the key b,,,\n1,1,100,1,,0.1666667,0.5,3,5462,5461-10922,bytes,true,,",
+	} {
+		if _, stdout, stderr := analyze(t, keys, strings.Fields("keys - "+flags)...); !strings.HasPrefix(stdout, want) {
+			t.Errorf("%q: got %.400q %s, want %q", flags, stdout, stderr, want)
+		}
+	}
+}
+
+func TestALargeTagIsNotAmongTheOthers(t *testing.T) {
+	all := numbered("{acme}:invoice:%d", 160, 100)
+	for pattern, count := range map[string]int{"user:%d": 300, "cart:%d": 270, "session:%d": 220, "page:%d": 50} {
+		all = append(all, numbered(pattern, count, 100)...)
+	}
+	expect(t, []string{"keys", writeKeys(t, all), "--top", "2", "--nodes", "1"}, "{acme}:invoice:*", "{acme} 16.0 % of the bytes", "others (2 patterns)")
+}

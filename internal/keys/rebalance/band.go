@@ -1,41 +1,16 @@
 package rebalance
 
 import (
-	"maps"
 	"math"
-	"slices"
 	"sort"
-
-	"slotbench/internal/base/lists"
 )
 
 // tailOutside is the probability of each tail: below the band, and above it.
 const tailOutside = 0.025
 
-// placeGroup is a group of places with equal probabilities. The statistics treat
-// each key as a draw that falls into a place, such as a node.
-type placeGroup struct {
-	share  float64 // probability that a draw falls into a given place of the group
-	places int
-}
-
-// groupNodes groups nodes by the number of slots that they own. Nodes without
-// slots get no draws, but still count when the mean is calculated.
-func groupNodes(slotsOwned []int) []placeGroup {
-	total := max(1, lists.Sum(slotsOwned))
-	sizes := make(map[int]int)
-	for _, owned := range slotsOwned {
-		sizes[owned]++
-	}
-	var groups []placeGroup
-	for _, owned := range slices.Sorted(maps.Keys(sizes)) {
-		groups = append(groups, placeGroup{float64(owned) / float64(total), sizes[owned]})
-	}
-	return groups
-}
-
 // band returns a range that contains the ratio of the largest count to the mean
-// with a probability of at least 95%, assuming that the draws fall at random.
+// with a probability of at least 95%, assuming that the draws fall at random
+// into equally likely places, such as nodes or slots.
 // The range is called the Poisson band, but it is computed from binomial
 // counts, which stay exact even if a place has a large share.
 //
@@ -48,23 +23,18 @@ func groupNodes(slotsOwned []int) []placeGroup {
 //
 // The band ends where each bound reaches 2.5 %. A maximum is never below the
 // mean, so with few places the band starts at 1.
-func band(groups []placeGroup, draws int64) (low, high float64) {
-	if draws <= 0 || !slices.ContainsFunc(groups, func(g placeGroup) bool { return g.share > 0 }) {
+func band(places int, draws int64) (low, high float64) {
+	if draws <= 0 {
 		return 0, 0
 	}
-	places := lists.SumOf(groups, func(g placeGroup) int { return g.places })
-	mean := float64(draws) / float64(places)
-	highest := sort.Search(int(draws), func(m int) bool {
-		over := lists.SumOf(groups, func(g placeGroup) float64 { return float64(g.places) * upperTail(draws, g.share, int64(m)) })
-		return over <= tailOutside
-	})
+	n := float64(places)
+	mean := float64(draws) / n
+	highest := sort.Search(int(draws), func(m int) bool { return n*upperTail(draws, 1/n, int64(m)) <= tailOutside })
 	// The lower end is the smallest m for which P(max ≤ m) is above
 	// tailOutside. The probability of a maximum below m is therefore at
 	// most tailOutside.
 	lowest := sort.Search(int(draws), func(m int) bool {
-		logBelow := lists.SumOf(groups, func(g placeGroup) float64 {
-			return float64(g.places) * math.Log1p(-min(1, upperTail(draws, g.share, int64(m))))
-		})
+		logBelow := n * math.Log1p(-min(1, upperTail(draws, 1/n, int64(m))))
 		return math.Exp(logBelow) > tailOutside
 	})
 	leastMaximum := math.Ceil(mean)

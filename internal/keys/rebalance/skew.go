@@ -27,7 +27,7 @@ type NodeSkew struct {
 
 	// BandLow and BandHigh are the ends of the 95 % band: in at least 95 of
 	// 100 random hashings, MaxOverMean is between them. Each hashing
-	// distributes Draws keys over the slots that the nodes own.
+	// distributes Draws keys over equal nodes: unequal slots are a cause, not chance.
 	BandLow  float64 `json:"band_low"`
 	BandHigh float64 `json:"band_high"`
 	// BandExcess compares MaxOverMean with the upper end of the band:
@@ -37,7 +37,7 @@ type NodeSkew struct {
 	Reading    string  `json:"reading"` // summary in words
 }
 
-// SkewOfNodes compares the nodes' loads with the numbers of slots that they own.
+// SkewOfNodes compares the nodes' loads with those of random hashing.
 // Loads may be keys, bytes or operations in any unit, and must not be negative.
 //
 // draws is the number of independent draws that make up the loads. For key
@@ -49,11 +49,8 @@ type NodeSkew struct {
 // comes from the workload (hot keys, Zipf's law, hash tags) and not from the
 // hash function.
 //
-// SkewOfNodes panics if the slices have different lengths or a load is negative.
-func SkewOfNodes(loads []float64, slotsOwned []int, draws int64) NodeSkew {
-	if len(loads) != len(slotsOwned) {
-		panic(fmt.Sprintf("skew: %d loads for %d nodes", len(loads), len(slotsOwned)))
-	}
+// SkewOfNodes panics if a load is negative.
+func SkewOfNodes(loads []float64, draws int64) NodeSkew {
 	s := NodeSkew{Nodes: len(loads), Draws: draws}
 	for i, load := range loads {
 		if !(load >= 0) || math.IsInf(load, 1) {
@@ -70,7 +67,7 @@ func SkewOfNodes(loads []float64, slotsOwned []int, draws int64) NodeSkew {
 	s.MaxOverMean, s.MinOverMean = loads[s.Fullest]/mean, slices.Min(loads)/mean
 	squares := lists.SumOf(loads, func(load float64) float64 { return (load/mean - 1) * (load/mean - 1) })
 	s.CV = math.Sqrt(squares / float64(len(loads)))
-	s.BandLow, s.BandHigh = band(groupNodes(slotsOwned), draws)
+	s.BandLow, s.BandHigh = band(len(loads), draws)
 	s.BandExcess = excess(s.MaxOverMean, s.BandHigh)
 	s.Reading = s.summary()
 	return s
@@ -97,9 +94,9 @@ func (s *NodeSkew) summary() string {
 	case s.BandHigh == 0:
 		return "no band: the number of keys is unknown"
 	case s.MaxOverMean > s.BandHigh+bandSlack && s.BandExcess == 0:
-		return "above what random hashing gives: look at hash tags and hot keys"
+		return "above what random hashing gives: look at hash tags, hot keys and unequal slots"
 	case s.MaxOverMean > s.BandHigh+bandSlack:
-		return timesBand(s.BandExcess) + " the band: look at hash tags and hot keys"
+		return timesBand(s.BandExcess) + " the band: look at hash tags, hot keys and unequal slots"
 	case s.MaxOverMean < s.BandLow-bandSlack:
 		return "evener than random hashing gives"
 	}

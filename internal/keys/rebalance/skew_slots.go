@@ -106,7 +106,7 @@ func (s *SlotSkew) expect(mean float64) {
 	if dof := slots - 1; dof > 0 {
 		s.ChiSquareZ = (s.ChiSquare - dof) / math.Sqrt(2*dof)
 	}
-	s.BandLow, s.BandHigh = band([]placeGroup{{1 / slots, s.Slots}}, s.Draws)
+	s.BandLow, s.BandHigh = band(s.Slots, s.Draws)
 	s.BandExcess = excess(s.MaxOverMean, s.BandHigh)
 	s.ExpectedCV = 1 / math.Sqrt(drawsPerSlot)
 }

@@ -21,7 +21,7 @@ func near(t *testing.T, what string, got, want, tolerance float64) {
 }
 
 func TestNodesByHand(t *testing.T) {
-	s := SkewOfNodes([]float64{30, 60, 30}, []int{5461, 5462, 5461}, 120)
+	s := SkewOfNodes([]float64{30, 60, 30}, 120)
 	near(t, "max/mean", s.MaxOverMean, 1.5, 1e-12)
 	near(t, "min/mean", s.MinOverMean, 0.75, 1e-12)
 	near(t, "CV", s.CV, math.Sqrt(0.125), 1e-12)
@@ -38,7 +38,7 @@ func TestNodesByHand(t *testing.T) {
 // 1/4, and 2 with probability 3/4. Both are more likely than tailOutside, so the
 // band is 2 to 3, divided by the mean of 1.5.
 func TestBandOfThreeDraws(t *testing.T) {
-	s := SkewOfNodes([]float64{2, 1}, []int{8192, 8192}, 3)
+	s := SkewOfNodes([]float64{2, 1}, 3)
 	near(t, "low", s.BandLow, 2/1.5, 1e-12)
 	near(t, "high", s.BandHigh, 3/1.5, 1e-12)
 }
@@ -77,49 +77,27 @@ func TestTailMethodsAgree(t *testing.T) {
 	}
 }
 
-// throw distributes draws at random over nodes, in proportion to their slots.
-// It returns the number of draws on each node.
-func throw(random *rand.Rand, draws int, slotsOwned []int) []float64 {
-	total := 0
-	for _, owned := range slotsOwned {
-		total += owned
-	}
-	loads := make([]float64, len(slotsOwned))
+// throw distributes draws at random over nodes. It returns the number of draws on each.
+func throw(random *rand.Rand, draws, nodes int) []float64 {
+	loads := make([]float64, nodes)
 	for range draws {
-		at := random.IntN(total)
-		for i, owned := range slotsOwned {
-			at -= owned
-			if at < 0 {
-				loads[i]++
-				break
-			}
-		}
+		loads[random.IntN(nodes)]++
 	}
 	return loads
 }
 
-// For any set of nodes, at most 2.5 % of random results may be above the band,
-// and at most 2.5 % below it. With equal nodes, the share above the band must
+// For any number of nodes, at most 2.5 % of random results may be above the band,
+// and at most 2.5 % below it. With many draws, the share above the band must
 // not be much smaller than 2.5 %.
 func TestBandCoversRandomThrows(t *testing.T) {
 	const seed, throws = 11, 4000
 	random := rand.New(rand.NewPCG(seed, 0))
-	for _, test := range []struct {
-		owned []int
-		draws int
-	}{
-		{[]int{8192, 8192}, 400},
-		{[]int{5461, 5462, 5461}, 900},
-		{[]int{1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1}, 600},
-		{[]int{8192, 4096, 2048, 2048}, 500},
-		{[]int{10, 10, 0}, 300},
-		{[]int{1, 1, 1, 1, 1, 1, 1, 1, 1, 1}, 5},
-	} {
+	for _, test := range []struct{ nodes, draws int }{{2, 400}, {3, 900}, {12, 600}, {10, 5}} {
 		below, above := 0, 0
-		low, high := band(groupNodes(test.owned), int64(test.draws))
-		mean := float64(test.draws) / float64(len(test.owned))
+		low, high := band(test.nodes, int64(test.draws))
+		mean := float64(test.draws) / float64(test.nodes)
 		for range throws {
-			maxOverMean := slices.Max(throw(random, test.draws, test.owned)) / mean
+			maxOverMean := slices.Max(throw(random, test.draws, test.nodes)) / mean
 			if maxOverMean < low-bandSlack {
 				below++
 			}
@@ -130,10 +108,10 @@ func TestBandCoversRandomThrows(t *testing.T) {
 		// The expected number is 2.5 % of 4000, or 100, with a standard
 		// deviation of 10.
 		if below > 140 || above > 140 {
-			t.Errorf("seed %d: %v, %d draws: %d results below the band and %d above it in %d trials, want at most 140 each", seed, test.owned, test.draws, below, above, throws)
+			t.Errorf("seed %d: %v, %d draws: %d results below the band and %d above it in %d trials, want at most 140 each", seed, test.nodes, test.draws, below, above, throws)
 		}
-		if test.draws >= 400 && len(test.owned) > 2 && test.owned[2] > 0 && above < 30 {
-			t.Errorf("seed %d: %v: the band's upper end is too high: only %d of %d trials exceed it", seed, test.owned, above, throws)
+		if test.draws >= 400 && test.nodes > 2 && above < 30 {
+			t.Errorf("seed %d: %v: the band's upper end is too high: only %d of %d trials exceed it", seed, test.nodes, above, throws)
 		}
 	}
 }
@@ -143,7 +121,7 @@ func TestBandCoversRandomThrows(t *testing.T) {
 // upper end of the band is 2.394 standard deviations above the mean, which
 // leaves 2.5 % for the three nodes together.
 func TestBandAgainstHandCalculation(t *testing.T) {
-	s := SkewOfNodes([]float64{1, 1, 1}, []int{1, 1, 1}, 10_000_000)
+	s := SkewOfNodes([]float64{1, 1, 1}, 10_000_000)
 	near(t, "high", s.BandHigh, 1+2.394*math.Sqrt(2.0/10_000_000), 2e-6)
 	near(t, "low", s.BandLow, 1, 1e-6)
 }
@@ -151,20 +129,18 @@ func TestBandAgainstHandCalculation(t *testing.T) {
 func TestReadingsOfTrivialLoads(t *testing.T) {
 	for _, test := range []struct {
 		loads   []float64
-		owned   []int
 		draws   int64
 		reading string
 	}{
-		{nil, nil, 0, "no load"},
-		{[]float64{0, 0}, []int{1, 1}, 0, "no load"},
-		{[]float64{5}, []int{16384}, 5, "one node holds everything"},
-		{[]float64{5, 5}, []int{1, 1}, 0, "no band: the number of keys is unknown"},
-		{[]float64{5, 5}, []int{0, 0}, 10, "no band: the number of keys is unknown"},
-		{[]float64{5, 0}, []int{1, 0}, 5, "within what random hashing gives"},
+		{nil, 0, "no load"},
+		{[]float64{0, 0}, 0, "no load"},
+		{[]float64{5}, 5, "one node holds everything"},
+		{[]float64{5, 5}, 0, "no band: the number of keys is unknown"},
+		{[]float64{5, 0}, 5, "within what random hashing gives"},
 	} {
-		s := SkewOfNodes(test.loads, test.owned, test.draws)
+		s := SkewOfNodes(test.loads, test.draws)
 		if s.Reading != test.reading {
-			t.Errorf("%v over %v: %q, want %q", test.loads, test.owned, s.Reading, test.reading)
+			t.Errorf("%v: %q, want %q", test.loads, s.Reading, test.reading)
 		}
 		if _, err := json.Marshal(s); err != nil {
 			t.Errorf("%v: %v", test.loads, err)
@@ -180,7 +156,7 @@ func TestInvalidLoadsPanic(t *testing.T) {
 					t.Errorf("SkewOfNodes did not panic for load %v", load)
 				}
 			}()
-			SkewOfNodes([]float64{load}, []int{1}, 1)
+			SkewOfNodes([]float64{load}, 1)
 		}()
 	}
 }
@@ -210,15 +186,14 @@ func TestBandForEffectiveDraws(t *testing.T) {
 		sum += weights[i]
 		squares += weights[i] * weights[i]
 	}
-	owned := []int{1, 1, 1, 1, 1, 1}
 	outside, alarms := 0, 0
-	_, plainHigh := band(groupNodes(owned), keys)
+	_, plainHigh := band(nodes, keys)
 	for range throws {
 		loads := make([]float64, nodes)
 		for _, w := range weights {
 			loads[random.IntN(nodes)] += w
 		}
-		s := SkewOfNodes(loads, owned, EffectiveDraws(sum, squares))
+		s := SkewOfNodes(loads, EffectiveDraws(sum, squares))
 		if s.MaxOverMean > s.BandHigh {
 			outside++
 		}
@@ -235,10 +210,7 @@ func TestBandForEffectiveDraws(t *testing.T) {
 // and over the slots.
 func keysOverNodes(keys, n int, key func(buffer []byte, i int) []byte) (NodeSkew, SlotSkew) {
 	topology := slot.Even(slot.DefaultCount, make([]slot.Node, n))
-	loads, owned := make([]float64, n), make([]int, n)
-	for i := range owned {
-		owned[i] = topology.Slots(i)
-	}
+	loads := make([]float64, n)
 	hist := make([]uint64, slot.DefaultCount)
 	var buffer []byte
 	for i := range keys {
@@ -247,7 +219,7 @@ func keysOverNodes(keys, n int, key func(buffer []byte, i int) []byte) (NodeSkew
 		hist[s]++
 		loads[topology.Owner(s)]++
 	}
-	return SkewOfNodes(loads, owned, int64(keys)), SkewOfSlots(hist)
+	return SkewOfNodes(loads, int64(keys)), SkewOfSlots(hist)
 }
 
 // If the keys are consecutive numbers, the loads of the nodes differ less than

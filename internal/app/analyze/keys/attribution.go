@@ -20,6 +20,8 @@ type attributionReport struct {
 	By string `json:"by"`
 	// Cause names what explains at least half of the excess, or says that nothing does.
 	Cause string `json:"cause"`
+	// Largest is set if the node is fuller than by chance, and Cause names nothing.
+	Largest *largestUnit `json:"largest,omitempty"`
 	rebalance.Attribution
 	// Keys, Tags and Templates list the contributors whose load on this
 	// node most exceeds the node's fair share of that load. Keys and tags
@@ -37,7 +39,7 @@ type attributionReport struct {
 	beyondChance bool          // the excess is larger than random hashing would explain
 	kind         string        // the part that Cause names; "" for none
 	first        contributor   // the key or hash tag that it names
-	without      float64       // the skew without all that it names
+	without      float64       // the skew without that, or without all like it if that is lower
 }
 
 // isNotable reports whether the fullest node is far enough above the mean for

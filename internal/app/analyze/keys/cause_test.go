@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
@@ -18,10 +20,16 @@ type madeKeys struct {
 	owners *slot.Topology
 	rows   strings.Builder
 	loads  [][3]int // by node and measure
+	sigma  float64  // of the log-normal sizes
 }
 
 func newMadeKeys(seed uint64, nodes int) *madeKeys {
-	return &madeKeys{random: rand.New(rand.NewPCG(seed, 1)), owners: slot.Even(slot.DefaultCount, make([]slot.Node, nodes)), loads: make([][3]int, nodes)}
+	return &madeKeys{
+		random: rand.New(rand.NewPCG(seed, 1)),
+		owners: slot.Even(slot.DefaultCount, make([]slot.Node, nodes)),
+		loads:  make([][3]int, nodes),
+		sigma:  1,
+	}
 }
 
 func (k *madeKeys) add(key string, bytes, ops int) {
@@ -44,7 +52,7 @@ func (k *madeKeys) addGroups(form string, node, groups, each int) *madeKeys {
 	for range groups {
 		name := k.name(form, node)
 		for i := range each {
-			k.add(fmt.Sprint(name, ":", i), 1+int(100*math.Exp(k.random.NormFloat64())), k.random.IntN(20))
+			k.add(fmt.Sprint(name, ":", i), 1+int(100*math.Exp(k.sigma*k.random.NormFloat64())), k.random.IntN(20))
 		}
 	}
 	return k
@@ -52,7 +60,8 @@ func (k *madeKeys) addGroups(form string, node, groups, each int) *madeKeys {
 
 // addRandom adds keys without a cause of skew: plain ones, tags of several sizes, or both.
 func (k *madeKeys) addRandom(shape uint64) {
-	units := 200 * len(k.loads)
+	units := (200 + k.random.IntN(400)) * len(k.loads)
+	k.sigma = 0.5 + 0.75*k.random.Float64()
 	if shape&1 == 0 {
 		k.addGroups("s:%d", -1, 2*units, 1)
 	}
@@ -81,7 +90,7 @@ func TestRandomKeysetsHaveNoCause(t *testing.T) {
 	testkit.Long(t)
 	var blamed []string
 	for seed := range uint64(randomKeysets) {
-		k := newMadeKeys(seed, []int{2, 3, 3, 6, 12}[seed%5])
+		k := newMadeKeys(seed, []int{2, 3, 6, 12, 24}[seed%5])
 		k.addRandom(seed)
 		for _, a := range k.report(t, keyset.Options{}).Attribution {
 			if a.kind != "" {
@@ -89,43 +98,136 @@ func TestRandomKeysetsHaveNoCause(t *testing.T) {
 			}
 		}
 	}
+	t.Logf("%d causes in %d keysets", len(blamed), randomKeysets)
 	if len(blamed) > randomKeysets/100 {
 		t.Errorf("causes in random keysets: %q", blamed)
 	}
 }
 
-func TestACauseThatDoublesANodeIsNamed(t *testing.T) {
-	testkit.Long(t)
-	for seed := range uint64(randomKeysets / 2) {
-		k := newMadeKeys(seed, []int{2, 3, 12}[seed%3])
-		k.addRandom(seed)
-		node := k.random.IntN(len(k.loads))
-		own, by, want := k.loads[node], keyset.Keys, "the hash tag {planted"
-		switch seed % 5 {
-		case 0:
-			k.addGroups("{planted%d}", node, 1, own[keyset.Keys])
-		case 1:
-			k.addGroups("{planted%d}", node, 8, own[keyset.Keys]/8)
-		case 2:
-			k.add(k.name("planted%d", node), own[keyset.Bytes], 1)
-			by, want = keyset.Bytes, "the key planted"
-		case 3:
-			k.add(k.name("planted%d", node), 1, own[keyset.Ops])
-			by, want = keyset.Ops, "the key planted"
-		case 4:
-			for s := range slot.DefaultCount {
-				k.owners.SetOwner(slot.Slot(s), max(0, int(s)*(len(k.loads)+1)/int(slot.DefaultCount)-1))
+// planted is a cause on one node.
+type planted struct {
+	want   string  // the beginning of its description
+	excess float64 // the load by which it lifts its node above the mean
+}
+
+// plant adds random keys, and causes on different nodes. Each cause adds 0.7 to 2 times the usual load of a node.
+func (k *madeKeys) plant(causes int, by keyset.Measure) (byNode map[int]planted) {
+	nodes := len(k.loads)
+	chosen := k.random.Perm(nodes)[:causes]
+	factor := func() float64 { return 0.7 + 1.3*k.random.Float64() }
+	byNode = map[int]planted{}
+	wider := k.random.IntN(3) == 0
+	if wider {
+		more := factor()
+		for s := range slot.DefaultCount {
+			if k.random.Float64() < more/(more+float64(nodes)) {
+				k.owners.SetOwner(slot.Slot(s), chosen[0])
 			}
-			want = "it owns more slots"
 		}
-		if a := k.report(t, keyset.Options{}).attributionBy(by); !strings.HasPrefix(a.Cause, want) {
-			t.Errorf("seed %d: the cause of %.2f by %s is %q, want %s", seed, a.MaxOverMean, by, a.Cause, want)
+	}
+	k.addRandom(k.random.Uint64())
+	usual, usualKeys := k.mean(by), k.mean(keyset.Keys)
+	if wider {
+		slotsOverMean := float64(k.owners.Slots(chosen[0])*nodes) / float64(slot.DefaultCount)
+		byNode[chosen[0]] = planted{"it owns more slots", usual * (slotsOverMean - 1)}
+		chosen = chosen[1:]
+	}
+	for _, node := range chosen {
+		name := fmt.Sprint("planted", node, "-")
+		before, want := k.loads[node][by], "the hash tag {"+name
+		if by != keyset.Keys && k.random.IntN(2) == 0 {
+			load := int(factor() * usual)
+			k.add(k.name(name+"%d", node), load, load)
+			want = "the key " + name
+		} else {
+			tags := 1 + k.random.IntN(peersPerNode) // more on each of several nodes would be ordinary tenants
+			if causes == 1 {
+				tags = 1 + k.random.IntN(8)
+			}
+			k.addGroups("{"+name+"%d}", node, tags, int(factor()*usualKeys)/tags)
+		}
+		byNode[node] = planted{want, float64(k.loads[node][by]-before) * (1 - 1/float64(nodes))}
+	}
+	return byNode
+}
+
+func (k *madeKeys) loadsBy(m keyset.Measure) []float64 {
+	return lists.Map(k.loads, func(load [3]int) float64 { return float64(load[m]) })
+}
+
+func (k *madeKeys) mean(m keyset.Measure) float64 {
+	return lists.Sum(k.loadsBy(m)) / float64(len(k.loads))
+}
+
+func TestThePlantedCauseOfTheFullestNodeIsNamed(t *testing.T) {
+	testkit.Long(t)
+	for seed, tried := uint64(0), 0; tried < randomKeysets; seed++ {
+		k := newMadeKeys(seed, []int{3, 4, 6, 12, 24}[seed%5])
+		by := keyset.Measure(seed / 3 % 3)
+		causes := k.plant(1+int(seed%3), by)
+		loads := k.loadsBy(by)
+		fullest := slices.Index(loads, slices.Max(loads))
+		explained := causes[fullest].excess
+		for node, cause := range causes {
+			if node != fullest {
+				explained -= cause.excess / float64(len(loads)-1)
+			}
+		}
+		if 2*explained < loads[fullest]-k.mean(by) {
+			t.Logf("seed %d: the causes cancel each other", seed)
+			continue
+		}
+		tried++
+		if a := k.report(t, keyset.Options{}).attributionBy(by); !strings.HasPrefix(a.Cause, causes[fullest].want) {
+			t.Errorf("seed %d: the cause of %.2f by %s on node %d is %q; planted: %v", seed, a.MaxOverMean, by, fullest, a.Cause, causes)
+		}
+	}
+}
+
+// evenKeys returns 500 equal keys on each of four nodes.
+func evenKeys() *madeKeys {
+	k := newMadeKeys(1, 4)
+	for i := range 2000 {
+		k.add(k.name("s:%d", i%4), 100, 1)
+	}
+	return k
+}
+
+func TestATagOnAnotherNodeHidesNoBigKey(t *testing.T) {
+	k := evenKeys().addGroups("{t%d}", 1, 1, 900)
+	k.add(k.name("big%d", 0), k.loads[1][keyset.Bytes]-49_000, 1)
+	r := k.report(t, keyset.Options{})
+	if a := r.attributionBy(keyset.Bytes); a.kind != bigKeys || r.Skew.Bytes.BandHigh > 1.2 {
+		t.Errorf("the cause of %.2f is %q, and chance gives up to %.2f", a.MaxOverMean, a.Cause, r.Skew.Bytes.BandHigh)
+	}
+}
+
+func TestTheTagsOfANodeAddUp(t *testing.T) {
+	a := evenKeys().addGroups("{t%d}", 0, 4, 100).report(t, keyset.Options{}).attributionBy(keyset.Keys)
+	if !strings.HasSuffix(a.Cause, "} and others") || a.without != 1 {
+		t.Errorf("the cause is %q, and the skew without it %.3f; want several tags and 1", a.Cause, a.without)
+	}
+}
+
+func TestANodeWithoutACauseGetsItsLargestUnit(t *testing.T) {
+	k := evenKeys().addGroups("{t%d}", 0, 1, 50).addGroups("{other%d}", 1, 1, 60)
+	for range 449 {
+		k.add(k.name("u:%d", 0), 200, 1)
+	}
+	big := k.name("big%d", 0)
+	k.add(big, k.loads[0][keyset.Bytes]/9, 1)
+	r := k.report(t, keyset.Options{})
+	for by, want := range map[keyset.Measure]string{
+		keyset.Keys:  "no single cause; largest tag (5.0 % of it): {t",
+		keyset.Bytes: "no single cause; largest key (10.0 % of it): " + big,
+	} {
+		if got := r.attributionBy(by).causeCell().Text; !strings.HasPrefix(got, want) {
+			t.Errorf("by %s: got %q, want %q", by, got, want)
 		}
 	}
 }
 
 func TestCauses(t *testing.T) {
-	testkit.Long(t)
 	plain := func(nodes int) *madeKeys { return newMadeKeys(1, nodes).addGroups("s:%d", -1, 6000, 1) }
 	mixed := plain(3).addGroups("{t%d}", 0, 1, 500).addGroups("{u%d}", 0, 500, 1)
 	mixed.owners.SetRange(slot.Range{First: 5461, Last: 6200}, 0)
@@ -145,7 +247,8 @@ func TestCauses(t *testing.T) {
 		want string // the end of the cause by keys
 	}{
 		"one tag":                 {plain(3).addGroups("{t%d}", 0, 1, 600), "}"},
-		"tags on two nodes":       {plain(6).addGroups("{t%d}", 0, 1, 600).addGroups("{t%d}", 1, 1, 600), "} and others"},
+		"tags on two nodes":       {plain(6).addGroups("{t%d}", 0, 1, 600).addGroups("{t%d}", 1, 1, 600), "}"},
+		"a tag on every node":     {plain(2).addGroups("{t%d}", 0, 1, 900).addGroups("{t%d}", 1, 1, 900).addGroups("{u%d}", 0, 900, 1), "no single cause"},
 		"each explains a third":   {mixed, "no single cause"},
 		"a node without slots":    {joined, "it owns more slots"},
 		"five equal tags of nine": {newMadeKeys(1, 3).addGroups("{t%d}", 0, 5, 200).addGroups("{t%d}", 1, 2, 200).addGroups("{t%d}", 2, 2, 200), "} and others"},
@@ -180,7 +283,7 @@ func TestSlotsAreNotBlamedForABigKey(t *testing.T) {
 	k.owners.SetRange(slot.Range{First: 12000, Last: 12999}, 1)
 	k.owners.SetRange(slot.Range{First: 13000, Last: 13999}, 2)
 	k.addGroups("s:%d", -1, 4000, 1).add(k.name("big%d", 0), 50_000_000, 1)
-	if a := k.report(t, keyset.Options{}).attributionBy(keyset.Bytes); a.Cause != "no single cause" || a.Parts[0].Without < 3.9 {
+	if a := k.report(t, keyset.Options{}).attributionBy(keyset.Bytes); a.kind != bigKeys || a.Parts[0].Without < 3.9 {
 		t.Errorf("the cause of %.2f is %q, and equal slots would give %.2f", a.MaxOverMean, a.Cause, a.Parts[0].Without)
 	}
 }

@@ -39,7 +39,7 @@ func (r *Report) slotCharts(s *keyset.Summary, owners *slot.Topology, bySlot [3]
 		}
 		c.Names = report.SlotNames(s, m, c.Loads)
 		if a := r.attributionBy(m); a != nil {
-			c.Cause = a.Cause
+			c.Cause = a.causeCell().Text
 		}
 		c.Finding = r.finding(&c, skew.MaxOverMean)
 		if m == r.focus {

@@ -86,6 +86,7 @@ type Report struct {
 	details   bool // show everything
 	kindRows  int  // the largest number of kinds in the table
 
+	largeTags  []contributor   // by the focus, the heaviest first
 	charts     []plot.Slots    // by measure, the focus first
 	otherSlots [][]human.Field // the rows of csv-slots that follow Hottest
 }
@@ -256,6 +257,7 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 	r.BySlots = lists.Map(o.SlotCounts, func(n slot.Count) slotsReport { return overSlots(s, n) })
 	r.addSlots(s, bySlot, o)
 	r.charts = r.slotCharts(s, o.Owners, bySlot)
+	r.largeTags = largeTags(s, r.focus)
 	r.Prefixes = patterns.NewReport(found, r.focus, s)
 	if r.Prefixes.Count == 0 && r.Prefixes.Prefix == "" {
 		r.Prefixes = nil // slot statistics, and parts without names

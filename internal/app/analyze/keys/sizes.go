@@ -29,6 +29,14 @@ func (r *Report) ownSize() sizeReport {
 	return sizeReport{len(r.Nodes), r.Skew, r.Nodes, r.Attribution}
 }
 
+// causes returns what explains the fullest node by a measure. It is empty for a single node.
+func (s *sizeReport) causes(m keyset.Measure) *attributionReport {
+	if i := slices.IndexFunc(s.Attribution, func(a attributionReport) bool { return a.By == m.String() }); i >= 0 {
+		return &s.Attribution[i]
+	}
+	return &attributionReport{}
+}
+
 // sizes returns the clusters whose skew is reported: several, or just that of r.Nodes.
 func (r *Report) sizes() []sizeReport {
 	if len(r.ByNodes) > 0 {

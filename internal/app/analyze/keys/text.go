@@ -32,7 +32,7 @@ func (r *Report) Document() *human.Document {
 		treemap, outline = r.Prefixes.PageSections()
 	}
 	belowPrefix := r.Prefixes != nil && r.Prefixes.Prefix != "" && !r.details
-	add(human.Section{Lead: r.lead()}, r.PatternSummary(r.Patterns))
+	add(human.Section{Lead: r.lead()}, r.PatternSummary(r.Patterns), r.tableSection())
 	balance := r.balanceSection()
 	if len(r.ByNodes) > 0 { // it is the answer
 		add(balance)
@@ -89,10 +89,10 @@ func (r *Report) detailSections() []human.Section {
 // notableExpiredShare is the share of keys or bytes from which the lead mentions expired keys.
 const notableExpiredShare = 0.01
 
-// lead returns the report's opening lines: the count and size of all
+// lead returns the report's opening lines: the slot skew, the count and size of all
 // keys, of those that never expire and of idle ones, and the servers' own figure.
 func (r *Report) lead() []human.Line {
-	lines := slices.Concat(busiestNode(r.Efforts), human.Say(r.describeAll()))
+	lines := slices.Concat(r.skewLead(), busiestNode(r.Efforts), human.Say(r.describeAll()), r.tagsLead())
 	if r.HasOps && r.LoggedOps == 0 && !r.OpsAreMicros {
 		lines = append(lines, human.Say("They get "+human.Counted(r.Ops, "operation")+".")...)
 	}
@@ -208,12 +208,8 @@ func (r *Report) balanceSection() human.Section {
 			if n.MaxOverMean == 0 {
 				continue // the logged commands deleted every key, so there is no load
 			}
-			because := ""
-			if i < len(size.Attribution) {
-				because = size.Attribution[i].Cause
-			}
 			t.Put(count(size.Count), human.Text("metric", n.by), human.Text("node", size.Nodes[n.Fullest].name()),
-				human.Value("skew_ratio", n.MaxOverMean, human.Ratio), chanceCell(n.BandLow, n.BandHigh), human.Text("cause", because))
+				human.Value("skew_ratio", n.MaxOverMean, human.Ratio), chanceCell(n.BandLow, n.BandHigh), size.causes(n.measure).causeCell())
 		}
 	}
 	if effort.StandsOut(r.Efforts) {

@@ -53,7 +53,8 @@ type threadSkew struct {
 	MaxOverMean float64       `json:"max_over_mean"`
 	BandLow     float64       `json:"band_low"`
 	BandHigh    float64       `json:"band_high"`
-	Cause       string        `json:"cause"` // "" if it is unknown
+	Cause       string        `json:"cause"`             // "" if it is unknown
+	Largest     *largestUnit  `json:"largest,omitempty"` // as for nodes
 	Keys        []contributor `json:"keys,omitempty"`
 	Tags        []contributor `json:"tags,omitempty"`
 
@@ -114,13 +115,14 @@ func (r *threadsReport) skewOf(s *keyset.Summary, m keyset.Measure, loads []uint
 	k := threadSkew{
 		By: m.String(), Node: fullest.Node, Thread: fullest.Thread,
 		MaxOverMean: skew.MaxOverMean, BandLow: skew.BandLow, BandHigh: skew.BandHigh,
-		Cause: a.Cause, Keys: heaviestFirst(a.heavy), Tags: heaviestFirst(a.heavyTags),
+		Cause: a.Cause, Largest: a.Largest, Keys: heaviestFirst(a.heavy), Tags: heaviestFirst(a.heavyTags),
 		measure: m, name: fullest.name, total: lists.Sum(loads),
 		hot: skew.MaxOverMean >= evenOps && (a.beyondChance || a.kind == rebalance.Ownership),
 	}
 	switch {
 	case fullest.ShardBy == "" || s.NamesLeftOut:
 		k.Cause = ""
+		k.Largest = nil
 	case a.kind == rebalance.Ownership:
 		k.Cause = "its node has more slots per thread"
 	}

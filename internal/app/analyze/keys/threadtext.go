@@ -41,7 +41,7 @@ func (r *threadsReport) threadBalanceSection() human.Section {
 	s.Table = human.NewTable("by", "fullest thread", "skew", "by chance", "because of").Texts(4).Named("thread-skew")
 	for _, k := range r.ThreadSkew {
 		s.Table.Put(human.Text("metric", k.By), human.Shown(k.name).With("node", k.Node).With("thread", k.Thread),
-			human.Value("skew_ratio", k.MaxOverMean, human.Ratio), chanceCell(k.BandLow, k.BandHigh), human.Text("cause", k.Cause))
+			human.Value("skew_ratio", k.MaxOverMean, human.Ratio), chanceCell(k.BandLow, k.BandHigh), causeCell(k.Cause, k.Largest))
 	}
 	if k := r.hotThread(); k != nil {
 		s.Notes = contributorNotes(k.Keys, k.Tags, nil)

@@ -33,6 +33,13 @@ type units struct {
 
 func square(load uint64) float64 { return float64(load) * float64(load) }
 
+func loadOfAll(some []unit) uint64 { return lists.SumOf(some, func(u unit) uint64 { return u.load }) }
+
+// heldBy returns the units of one node.
+func heldBy(node int, all []unit) []unit {
+	return slices.DeleteFunc(slices.Clone(all), func(u unit) bool { return u.node != node })
+}
+
 // unitsOf groups the keys by their hash tags, as far as these decide who holds them.
 func unitsOf(s *keyset.Summary, m keyset.Measure, holds holder) units {
 	u := units{unknown: 1, squares: keySquares(s, m)}

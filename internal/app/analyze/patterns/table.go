@@ -5,10 +5,28 @@ import (
 	"math"
 
 	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
-// Section returns the table of the heaviest kinds.
+// LargeTagShare is the share of the load from which a hash tag is always shown. Such a tag
+// alone fills one of ten nodes.
+const LargeTagShare = 0.1
+
+// chooseLargeTags adds the large nodes with a hash tag to the chosen ones, along with
+// their parents. It reports whether there is any.
+func chooseLargeTags(nodes []*Node, chosen map[*Node]bool) (found bool) {
+	for _, n := range nodes {
+		_, tagged := slot.Tag([]byte(n.Name))
+		if n.Share >= LargeTagShare && (tagged || chooseLargeTags(n.Kinds, chosen)) {
+			chosen[n] = true
+			found = true
+		}
+	}
+	return found
+}
+
+// Section returns the table of the heaviest kinds, and of those with a large hash tag.
 func (r *Report) Section(top int) human.Section {
 	title := map[string]string{"bytes": "What takes the memory", "ops": "What is requested", "keys": "What the keys are"}[r.By]
 	if r.Prefix != "" {
@@ -19,7 +37,9 @@ func (r *Report) Section(top int) human.Section {
 		s.Lead = human.Say("No key has this prefix.")
 		return s
 	}
-	lines := linesOf(nil, r.pruned(r.Tree, heaviest(r.Tree, top)), "")
+	chosen := heaviest(r.Tree, top)
+	chooseLargeTags(r.Tree, chosen)
+	lines := linesOf(nil, r.pruned(r.Tree, chosen), "")
 	var names []string
 	for _, l := range lines {
 		names = append(names, l.node.label())

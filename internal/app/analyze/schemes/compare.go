@@ -3,7 +3,6 @@ package schemes
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -69,7 +68,6 @@ func leastMoved(from, to int) float64 {
 func measureScheme(kind newScheme, keys [][]byte, o *Options) (schemeRow, rebalance.NodeSkew) {
 	before, after := kind(o.Nodes), kind(o.To)
 	loads := make([]float64, o.Nodes)
-	even := slices.Repeat([]int{1}, o.Nodes)
 	moved := 0
 	for _, key := range keys {
 		at := before.Place(key)
@@ -78,7 +76,7 @@ func measureScheme(kind newScheme, keys [][]byte, o *Options) (schemeRow, rebala
 			moved++
 		}
 	}
-	spread := rebalance.SkewOfNodes(loads, even, int64(len(keys)))
+	spread := rebalance.SkewOfNodes(loads, int64(len(keys)))
 	row := schemeRow{
 		Name:        before.name,
 		MaxOverMean: spread.MaxOverMean,

@@ -75,6 +75,14 @@ func TestSkewCountsPrimariesAndReplicas(t *testing.T) {
 	}
 }
 
+func TestAnEmptyPrimaryIsNoChance(t *testing.T) {
+	owners := slot.Even(slot.DefaultCount, make([]slot.Node, 3))
+	owners.Nodes = append(owners.Nodes, slot.Node{})
+	if s := skewOfPrimaries(owners, []int64{2000, 2000, 2000, 0}, 6000); s.BandHigh < 1.03 || s.BandHigh > 1.1 {
+		t.Errorf("chance gives up to %.3f, want that of four equal nodes", s.BandHigh)
+	}
+}
+
 // runOn returns a Run on a target whose nodes own equal shares of the slots.
 func runOn(nodes int, mode string) Run {
 	list := make([]slot.Node, nodes)

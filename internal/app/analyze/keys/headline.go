@@ -1,0 +1,108 @@
+package keys
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"slotbench/internal/app/analyze/patterns"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/text/human"
+)
+
+// This file gives the short answer on slot skew: in the first lines of the report, and as csv-table.
+
+// leading returns the skew that the bars show: by the focus, or else by the first measure that has any load.
+func (n *nodesSkew) leading(focus keyset.Measure) measureSkew {
+	known := n.known()
+	chosen := known[0]
+	for _, k := range known {
+		if k.MaxOverMean > 0 && (k.measure == focus || chosen.MaxOverMean == 0) {
+			chosen = k
+		}
+	}
+	return chosen
+}
+
+// counted returns what a measure counts in these inputs.
+func (r *Report) counted(m keyset.Measure) string {
+	switch {
+	case m != keyset.Ops:
+		return m.String()
+	case r.OpsAreMicros:
+		return "CPU time"
+	case r.SlotsOnly: // each product counts something else
+		return "operations"
+	}
+	return "requests"
+}
+
+// skewLead returns the sentence on the slot skew, or nothing for a single node.
+func (r *Report) skewLead() []human.Line {
+	skew := r.Skew.leading(r.focus)
+	if skew.MaxOverMean == 0 || len(r.Nodes)+len(r.ByNodes) < 2 {
+		return nil
+	}
+	ratios := lists.Map(r.sizes(), func(size sizeReport) string { return human.Ratio(size.Skew.leading(r.focus).MaxOverMean) })
+	text := fmt.Sprintf("Slot skew: %s by %s, on ", human.Enumerate(ratios, "and"), r.counted(skew.measure))
+	if len(r.ByNodes) > 0 {
+		return human.Say(text + r.describeSizes() + " assumed nodes.")
+	}
+	fullest := r.Nodes[skew.Fullest]
+	text += report.NodeLabel(fullest.Addr+fullest.File, fullest.Node)
+	if r.Assumed {
+		text += " of " + r.describeSizes() + " (assumed)"
+	}
+	if a := r.attributionBy(skew.measure); a != nil {
+		text += ": " + a.causeCell().Text
+	}
+	return human.Say(text + ".")
+}
+
+// largeTags returns the hash tags that bring several keys and a large share of a measure together, the heaviest first.
+func largeTags(s *keyset.Summary, m keyset.Measure) (large []contributor) {
+	for _, tag := range s.Tags.Top(s.Tags.Len()) {
+		load := m.Of(tag.Keys, tag.Bytes, tag.Ops)
+		if tag.Keys > 1 && report.Share(load, m.Of(s.Keys, s.Bytes, s.Ops)) >= patterns.LargeTagShare {
+			large = append(large, contributor{Name: tagName(&tag), Load: load})
+		}
+	}
+	slices.SortStableFunc(large, func(a, b contributor) int { return cmp.Compare(b.Load, a.Load) })
+	return large
+}
+
+// tagsLead lists the large hash tags, unless the cause is the only one. The table of key patterns
+// cannot show a tag whose keys have many patterns.
+func (r *Report) tagsLead() []human.Line {
+	a := cmp.Or(r.attributionBy(r.focus), &attributionReport{})
+	if !slices.ContainsFunc(r.largeTags, func(tag contributor) bool { return tag.Name != a.first.Name }) {
+		return nil
+	}
+	shares := lists.Map(r.largeTags, func(tag contributor) string {
+		return report.Shorten(tag.Name) + " " + human.Percent(report.Share(tag.Load, r.focus.Of(r.Keys, r.Bytes, r.Ops)))
+	})
+	return human.Say(fmt.Sprintf("Large hash tags: %s of the %s.", human.Enumerate(shares, "and"), r.counted(r.focus)))
+}
+
+// tableSection returns the bars of the nodes as csv-table, with every node of every size.
+func (r *Report) tableSection() human.Section {
+	t := human.Facts().Named("table")
+	for _, size := range r.sizes() {
+		skew := size.Skew.leading(r.focus)
+		load := func(n nodeReport) uint64 { return skew.measure.Of(n.Keys, n.Bytes, n.Ops) }
+		causes := size.causes(skew.measure)
+		total := lists.SumOf(size.Nodes, load)
+		for i, n := range size.Nodes {
+			share := report.Share(load(n), total)
+			row := append([]human.Cell{report.Data("node", n.name())}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
+			t.PutHidden(append(row,
+				report.Data("load_share", share).With("skew_ratio", share*float64(size.Count)).With("nodes", size.Count),
+				report.If(!r.SlotsGuessed, report.Data("slots", n.Slots).With("ranges", n.Range)),
+				report.Data("metric", skew.by).With("topology_assumed", r.Assumed),
+				report.If(i == skew.Fullest, causes.causeCell()), report.If(i == skew.Fullest, causes.Largest.data()))...)
+		}
+	}
+	return human.Section{Only: human.InCSV, Table: t}
+}
