@@ -278,7 +278,7 @@ func TestSchemesAndClaimsPrint(t *testing.T) {
 		p := &program{stdout: &out}
 		show := func() error { return p.print(outputFlags{format: format}, found) }
 		if format == output.Table {
-			show = func() error { return p.printClaim(found) }
+			show = func() error { return p.printClaim(found.Findings[0], 1) }
 		}
 		if err := show(); err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("format %s: got error %v and output %q; want output containing %q", format, err, out.String(), want)
