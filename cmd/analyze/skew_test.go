@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -95,9 +96,14 @@ func TestTheReportBeginsWithTheSlotSkew(t *testing.T) {
 }
 
 func TestALargeTagIsNotAmongTheOthers(t *testing.T) {
-	all := numbered("{acme}:invoice:%d", 160, 100)
+	var plain []stored
 	for pattern, count := range map[string]int{"user:%d": 300, "cart:%d": 270, "session:%d": 220, "page:%d": 50} {
-		all = append(all, numbered(pattern, count, 100)...)
+		plain = append(plain, numbered(pattern, count, 100)...)
 	}
-	expect(t, []string{"keys", writeKeys(t, all), "--top", "2", "--nodes", "1"}, "{acme}:invoice:*", "{acme} 16.0 % of the bytes", "others (2 patterns)")
+	with := func(first, second string) []string {
+		file := writeKeys(t, slices.Concat(plain, numbered(first, 80, 100), numbered(second, 80, 100)))
+		return []string{"keys", file, "--top", "2", "--nodes", "1"}
+	}
+	expect(t, with("{acme}:invoice:1%d", "{acme}:invoice:2%d"), "{acme}:invoice:*", "others (2 patterns)", "!Large hash tags")
+	expect(t, with("invoice:{acme}:%d", "order:{acme}:%d"), "Large hash tags: {acme} 16.0 % of the bytes.")
 }

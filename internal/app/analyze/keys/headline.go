@@ -73,11 +73,14 @@ func largeTags(s *keyset.Summary, m keyset.Measure) (large []contributor) {
 	return large
 }
 
-// tagsLead lists the large hash tags, unless the cause is the only one. The table of key patterns
-// cannot show a tag whose keys have many patterns.
+// tagsLead lists the large hash tags, unless the cause and the table of key patterns name them all.
+// That table cannot show a tag whose keys have many patterns.
 func (r *Report) tagsLead() []human.Line {
 	a := cmp.Or(r.attributionBy(r.focus), &attributionReport{})
-	if !slices.ContainsFunc(r.largeTags, func(tag contributor) bool { return tag.Name != a.first.Name }) {
+	isHidden := func(tag contributor) bool {
+		return tag.Name != a.first.Name && (r.Prefixes == nil || !r.Prefixes.ShowsTag(tag.Name))
+	}
+	if !slices.ContainsFunc(r.largeTags, isHidden) {
 		return nil
 	}
 	shares := lists.Map(r.largeTags, func(tag contributor) string {

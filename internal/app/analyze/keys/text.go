@@ -64,7 +64,8 @@ func (r *Report) Document() *human.Document {
 			return doc
 		}
 	}
-	add(r.adviceSection(), r.barsSection(), balance)
+	add(r.adviceSections()...)
+	add(r.barsSection(), balance)
 	add(later...)
 	add(report.Detail(human.Section{Title: "Inputs", Notes: human.Say(r.describeInputs()...)}))
 	for _, s := range r.detailSections() {
@@ -173,11 +174,21 @@ func (r *Report) describeTotal(what string, t, doubt keyset.Total) string {
 	return text + "."
 }
 
-func (r *Report) adviceSection() human.Section {
-	return human.Section{
-		Title: "Findings",
-		Lead:  lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) }),
+// adviceSections returns the findings. On a terminal each is a section, so that a short screen
+// leaves out the least important ones, instead of scrolling the slot skew away.
+func (r *Report) adviceSections() []human.Section {
+	const title = "Findings"
+	items := lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) })
+	sections := []human.Section{{Only: human.OffTerminal, Title: title, Lead: items}}
+	for i, item := range items {
+		s := human.Section{Only: human.OnTerminal, Role: human.Detail, Lead: []human.Line{item}}
+		if i == 0 {
+			s.Title = title
+			s.Role = human.Body
+		}
+		sections = append(sections, s)
 	}
+	return sections
 }
 
 // balanceSection returns a table with a row for each measure and number of nodes. It compares the

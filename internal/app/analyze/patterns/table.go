@@ -3,6 +3,7 @@ package patterns
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/redis/slot"
@@ -24,6 +25,18 @@ func chooseLargeTags(nodes []*Node, chosen map[*Node]bool) (found bool) {
 		}
 	}
 	return found
+}
+
+// ShowsTag reports whether a table of any length has a row with a hash tag, given in braces.
+func (r *Report) ShowsTag(tag string) bool {
+	rows := map[*Node]bool{}
+	chooseLargeTags(r.Tree, rows)
+	for n := range rows {
+		if strings.Contains(n.Name, tag) {
+			return true
+		}
+	}
+	return false
 }
 
 // Section returns the table of the heaviest kinds, and of those with a large hash tag.
