@@ -47,8 +47,8 @@ func (r *Record) GivenFlags() []Flag {
 var (
 	isFlag   = regexp.MustCompile(`^--?[a-zA-Z]`)
 	isSystem = regexp.MustCompile(`^(reference$|local:)|://`)
-	// isSwitch matches the flags without a value that hints repeat.
-	isSwitch = regexp.MustCompile(`^--(allow-data|tls-skip-verify|emulated|address-only)$`)
+	// isSwitch matches the flags without a value that hints or comparisons read.
+	isSwitch = regexp.MustCompile(`^--(allow-data|tls-skip-verify|emulated|address-only|fill)$`)
 )
 
 func flagsIn(words []string, own bool) (flags []Flag) {

@@ -2,10 +2,17 @@ package main
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/spf13/pflag"
+
+	"slotbench/internal/app/run"
 	"slotbench/internal/text/shell"
+	"slotbench/results"
+	"slotbench/results/facets"
 )
 
 func TestTheRecordHasTheGivenFlags(t *testing.T) {
@@ -30,4 +37,49 @@ func TestGivenFlagsHaveNoSecrets(t *testing.T) {
 			t.Errorf("%s: got %s", line, got)
 		}
 	}
+}
+
+// comparedAs lists the flags that change a facet of another name.
+var comparedAs = map[string]string{
+	"workload":                "value-size ratio popularity ttl slot phase command command-weight command-clients preload value-file value-lines",
+	"version":                 "binary",
+	"mode":                    "emulated address-only",
+	"server options":          "server-arg",
+	"library":                 "driver-option",
+	"rate":                    "speed",
+	"warm-up":                 "warmup",
+	"events":                  "event",
+	"slots to migrate":        "migrate",
+	"reads from":              "read-from",
+	"replicas waited for":     "wait-replicas",
+	"wait for replicas":       "wait-limit",
+	"wait for replies":        "timeout",
+	"requests per connection": "reconnect-every",
+	"ramp of connections":     "connect-ramp",
+}
+
+// notCompared lists the flags that leave runs alike, by the reason.
+var notCompared = map[string]string{
+	"it says how to reach the servers":     "user password-file map admin-port-offset tls-ca tls-cert tls-key tls-server-name tls-skip-verify",
+	"it says how to reach the agents":      "join listen token link-ca link-cert link-key",
+	"it says how to read a recording":      "script trace-format max-bad",
+	"it says when to give up":              "connect-timeout outage-limit",
+	"it gives consent":                     "allow-data overwrite allow-eviction",
+	"it acts outside the measurement":      "preload-rate keep reuse",
+	"it chooses what is observed or kept":  "no-wakers no-diagnosis key-names interval label calibration metrics",
+	"assess says which metrics it changes": "key-prefix",
+}
+
+func TestComparisonsSeeEachFlag(t *testing.T) {
+	seen := strings.Fields(strings.Join(slices.Collect(maps.Values(notCompared)), " "))
+	for _, f := range facets.Of(&results.Record{Config: results.Config{MigrateSlots: 1}, Migrations: []results.Migration{{}}}) {
+		seen = append(seen, strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(f.Path, "--")), " ", "-"))
+		seen = append(seen, strings.Fields(comparedAs[f.Path])...)
+	}
+	ownFlags(&run.Options{Replay: run.Replay{Files: []string{"trace"}}}).VisitAll(func(f *pflag.Flag) {
+		if !slices.Contains(seen, f.Name) {
+			t.Errorf("compare and trend take runs with and without --%s for alike: give it a row in results/facets/flags.go, "+
+				"or list it in comparedAs or notCompared", f.Name)
+		}
+	})
 }

@@ -81,10 +81,13 @@ func Of(rec *results.Record) []Facet {
 		{"slots to migrate", fmt.Sprint(c.MigrateSlots), Load, Series},
 		{"events", strings.Join(c.Events, ", "), Load, Series},
 		{"replicas waited for", fmt.Sprint(c.WaitReplicas), Load, Series},
+		{"wait for replicas", fmt.Sprintf("%g s", c.WaitSeconds), Load, Series},
+		{"fill misses", fmt.Sprint(c.FillMisses), Load, Series},
 		{"requests per connection", fmt.Sprint(c.ReconnectEvery), Load, Series},
 		{"ramp of connections", fmt.Sprintf("%g s", c.RampSeconds), Load, Series},
 		{"library", libraryText(rec.Library), Client, Nothing},
 		{"threads", fmt.Sprint(cmp.Or(c.MaxThreads, c.Threads)), Client, Nothing},
+		{"wait for replies", fmt.Sprintf("%g s", c.DrainSeconds), Client, Nothing},
 		{"client CPUs", c.ClientCPUs, Client, Nothing},
 		{"slotbench", e.Tool, Client, Nothing},
 		{"CPU model", e.CPUModel, Machine, Series},
@@ -99,6 +102,8 @@ func Of(rec *results.Record) []Facet {
 		{"mode", t.Mode, Target, Systems},
 		{"launched", fmt.Sprint(t.Launched), Target, Nothing},
 		{"nodes", fmt.Sprint(rec.NodesAtStart()), Target, Systems},
+		{"replicas", fmt.Sprint(t.Replicas), Target, Nothing},
+		{"cores", fmt.Sprint(c.Cores), Target, Nothing},
 		{"server CPUs", c.ServerCPUs, Target, Nothing},
 		{"server options", strings.Join(c.ServerArgs, ", "), Target, Systems | Batches},
 		{"reads from", cmp.Or(c.ReadFrom, "primary"), Target, Systems},
@@ -138,7 +143,7 @@ func Of(rec *results.Record) []Facet {
 		}
 		all = append(all, Facet{SettingPrefix + name, value, Target, divides})
 	}
-	return flatten(all, "workload", c.Workload)
+	return flatten(append(all, ofFlags(rec)...), "workload", c.Workload)
 }
 
 // Probed reports whether the run determined its rate itself.

@@ -11,8 +11,11 @@
 //  2. Bind its flag in cmd/loadgen/flags_run.go. The commands that share these flags, --vs-flag and
 //     sweep then have it. Give it a row in TestFlagsTakeEffect there.
 //  3. Use it: e.Field in the engine, r.Field in preflight and metrics.
+//  4. Give it a row in results/facets/flags.go, so that compare and trend tell its values apart.
+//     TestComparisonsSeeEachFlag in cmd/loadgen fails until it has one, or a reason to have none.
 //
-// If records should store the value, it also needs a field of results.Config, which Recorded fills.
+// Records store each given flag. If reports need the value, add a field to results.Config too, and
+// fill it in Recorded. Its row then belongs in facets.Of instead, under the name of the flag.
 package runconfig
 
 import (
