@@ -124,6 +124,9 @@ func TestHintAtARealMove(t *testing.T) {
 			r.Config.SystemFlags = []string{"--nodes=4", "--migrate", "100"}
 		},
 		"loadgen migrate local:redis --bytes 100mb --slots 1000 --allow-data": func(r *results.Record) { r.Command = []string{"loadgen", "--allow-data"} },
+		"loadgen migrate 'local:redis --server-cpus 0' --bytes 100mb --slots 1000": func(r *results.Record) {
+			r.Flags = []results.Flag{{Name: "server-cpus", Value: "0", Words: []string{"--server-cpus", "0"}}}
+		},
 		"no hint for large slots": func(r *results.Record) { r.Migrations[0].Bytes = 100e6 },
 		"no hint for an event":    func(r *results.Record) { r.Config.MigrateSlots = 0 },
 	} {

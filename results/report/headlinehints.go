@@ -117,6 +117,7 @@ func movedSmallSlots(rec *results.Record) bool {
 // systemFlags holds the flags that say which system loadgen migrate shall start or reach.
 var systemFlags = []string{
 	"binary", "nodes", "replicas", "cores", "total-memory", "control", "server-arg", "strategy", "admin-port-offset",
+	"server-cpus", "emulated", "address-only",
 	"user", "password-file", "map", "tls-ca", "tls-cert", "tls-key", "tls-server-name", "tls-skip-verify",
 }
 
