@@ -84,6 +84,9 @@ func (m *Metric) MethodsDiffer(a, b *results.Record) string {
 	if m.follows == "migration" && measuredBytes(a) != measuredBytes(b) {
 		return "different versions of loadgen, the older of which took memory for the moved bytes"
 	}
+	if strings.HasPrefix(m.Name, "memory") {
+		return keyLengthsDiffer(a, b)
+	}
 	if m.outdated != nil {
 		return m.skewsDiffer(a, b)
 	}

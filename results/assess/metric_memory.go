@@ -1,0 +1,35 @@
+package assess
+
+import (
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
+	"slotbench/results"
+)
+
+// keyLengthsDiffer is MethodsDiffer for memory. That of a local and an existing server differs for a graver reason.
+func keyLengthsDiffer(a, b *results.Record) string {
+	if a.Target.Launched != b.Target.Launched || slices.Equal(addedKeyBytes(a), addedKeyBytes(b)) {
+		return ""
+	}
+	return "loadgen's key prefixes gave the keys different lengths"
+}
+
+// addedKeyBytes returns the distinct lengths that a run's prefix added to its keys. A key_size
+// includes the prefix, unless that leaves the keys in their slots.
+func addedKeyBytes(r *results.Record) []int {
+	prefix := []byte(r.Config.KeyPrefix)
+	families, _ := r.Config.Workload["families"].([]any)
+	if len(families) == 0 || slot.CRC16(prefix) == 0 {
+		return []int{len(prefix)}
+	}
+	added := lists.Map(families, func(family any) int {
+		if fields, _ := family.(map[string]any); fields["key_size"] != nil {
+			return 0
+		}
+		return len(prefix)
+	})
+	slices.Sort(added)
+	return slices.Compact(added)
+}
