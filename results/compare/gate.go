@@ -90,7 +90,8 @@ func (g Gate) plain() gate.Gate {
 // side. A gate holds if the metric's whole interval is within the limit, and is
 // broken if the whole interval is beyond it. The outcome is CannotTell if the
 // limit lies in the interval, if there are fewer than MinRuns runs, or if runs
-// had errors. A gate on errors or losses judges all runs together.
+// had errors. But an absolute gate on fewer runs has the outcome that all of them
+// share. A gate on errors or losses judges all runs together.
 func (c *Comparison) Judge(gates []Gate) []GateResult {
 	all := []GateResult{}
 	sides := slices.Clone(c.Sides)

@@ -66,7 +66,7 @@ func TestGateOutcomes(t *testing.T) {
 		{slower, "pause < 1s", CannotTell},
 		{slower, "pause < +5%", CannotTell},
 		{few, "p99 < +5%", CannotTell},
-		{few, "p99 < 1us", CannotTell},
+		{few, "p99 < 1us", Broken},
 		{errors, "p99 < +50%", CannotTell},
 		{errors, "errors < 0.1%", Held},
 	} {
@@ -151,6 +151,22 @@ func TestGateWithoutUndisturbedFigures(t *testing.T) {
 		rec := &results.Record{Environment: results.Environment{NoWakers: why}}
 		if got := JudgeRun(gates, rec)[0]; got.Outcome != CannotTell || !strings.Contains(got.Why, want) {
 			t.Errorf("%s: got %q because %q; want %q, and a reason with %q", why, got.Outcome, got.Why, CannotTell, want)
+		}
+	}
+}
+
+func TestFewRunsDecideAnAbsoluteGateIfAllAgree(t *testing.T) {
+	for runs := 2; runs < MinRuns; runs++ {
+		few := side("b", runs, 1)
+		few.Runs[0].Record.Totals.Response.P99 = 800
+		c := comparison(t, side("a", runs, 1), few)
+		for text, want := range map[string]string{
+			"p99 < 10s": Held, "p99 < 1us": Broken, "p99 < 600us": CannotTell, "p99 < +900%": CannotTell, "throughput > 1k": Held,
+		} {
+			g, _ := ParseGate(text)
+			if got := c.Judge([]Gate{g})[0]; got.Outcome != want {
+				t.Errorf("%d runs: got %+v, want %s", runs, got, want)
+			}
 		}
 	}
 }

@@ -57,6 +57,9 @@ func (s *Summary) reading(g Gate, base *Summary, seed uint64) (r gate.Reading) {
 		return harmReading(g, s.assessed, s.Records()...)
 	case (m.IsWorstCase() || s.Runs == 1) && !g.Relative:
 		r = s.worstReading(g)
+	case !g.Relative && s.fewRunsAgree(g):
+		r = s.worstReading(g)
+		r.Detail = cmp.Or(r.Detail, fmt.Sprintf("the worst of %d runs", s.Runs))
 	case !g.Relative:
 		r = s.withFigure(m).typicalReading(g)
 	case s == base:
@@ -73,6 +76,13 @@ func (s *Summary) reading(g Gate, base *Summary, seed uint64) (r gate.Reading) {
 	return r
 }
 
+// fewRunsAgree reports whether a side has too few runs for an interval, but all of them pass
+// an absolute gate, or all fail it.
+func (s *Summary) fewRunsAgree(g Gate) bool {
+	outcomes := lists.Map(s.assessed, func(a *assess.Assessment) string { return g.plain().Judge(a.Figure(g.Metric.Name).Reading()).Outcome })
+	return s.Runs < MinRuns && s.LeftOut == 0 && outcomes[0] != CannotTell && len(slices.Compact(outcomes)) == 1
+}
+
 // worstReading returns the reading of the run that does worst by a gate that all must keep.
 func (s *Summary) worstReading(g Gate) gate.Reading {
 	rank := func(r gate.Reading) int {
@@ -80,7 +90,11 @@ func (s *Summary) worstReading(g Gate) gate.Reading {
 	}
 	readings := lists.Map(s.assessed, func(a *assess.Assessment) gate.Reading { return a.Figure(g.Metric.Name).Reading() })
 	return slices.MaxFunc(readings, func(a, b gate.Reading) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(*a.Value, *b.Value))
+		worse := cmp.Compare(*a.Value, *b.Value)
+		if !g.Less {
+			worse = -worse
+		}
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), worse)
 	})
 }
 
