@@ -17,10 +17,10 @@ import (
 
 // LaunchOptions describes the servers to launch.
 type LaunchOptions struct {
-	Product   string   // "redis" or "valkey"
+	Product   string   // such as "redis" or "valkey"
 	Nodes     int      // 1: a single server; more: a cluster with this number of primaries
 	Replicas  int      // number of replicas of each primary in a cluster
-	Binary    string   // "": redis-server or valkey-server, looked up in PATH
+	Binary    string   // "": PRODUCT-server, looked up in PATH
 	CPUs      []int    // the CPUs that all servers share; nil: any
 	Yield     bool     // the servers have a lower priority than this program, if both need a CPU
 	Args      []string // further options of the servers, after those that Launch sets
@@ -57,8 +57,6 @@ func (o LaunchOptions) formingTimeout() time.Duration {
 // Validate returns an error if the options are invalid.
 func (o LaunchOptions) Validate() error {
 	switch err := launch.CheckSize(o.Nodes, o.Replicas); {
-	case o.Command == nil && o.Product != "redis" && o.Product != "valkey":
-		return fmt.Errorf("launch: product %q: want redis or valkey", o.Product)
 	case err != nil:
 		return err
 	case o.Replicas > 0 && o.Nodes == 1:

@@ -142,7 +142,10 @@ func TestAttachRefuses(t *testing.T) {
 }
 
 func TestLaunchRefuses(t *testing.T) {
-	for _, o := range []redis.LaunchOptions{{Product: "mysql", Nodes: 1}, {Product: "redis"}, {Product: "valkey", Nodes: 1000}} {
+	if err := (redis.LaunchOptions{Product: "keydb", Nodes: 1}).Validate(); err != nil {
+		t.Errorf("a clone of Redis is refused: %v", err)
+	}
+	for _, o := range []redis.LaunchOptions{{Product: "no-such", Nodes: 1}, {Product: "redis"}, {Product: "valkey", Nodes: 1000}} {
 		if _, err := redis.Launch(testkit.Context(t), o); err == nil {
 			t.Errorf("Launch(%+v) succeeded; want an error", o)
 		}

@@ -221,6 +221,14 @@ func ServiceOf(info map[string]string, host string) Product {
 // Refuses reports whether the row lists a command, such as "CLUSTER SETSLOT", as lacking.
 func (p Product) Refuses(command string) bool { return slices.Contains(p.Lacks, command) }
 
+// CacheOption returns the option with which a full server evicts any key, as --server-arg takes it.
+func (p Product) CacheOption() string {
+	if p.CacheMode {
+		return "cache_mode=true"
+	}
+	return "maxmemory-policy allkeys-lru"
+}
+
 // MeansNoCommand reports whether an error reply says that the server offers a command to
 // nobody. Each product and service has its own words for that.
 func MeansNoCommand(reply string) bool {

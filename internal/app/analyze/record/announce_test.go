@@ -38,3 +38,13 @@ func TestSnapshotOfANearlyFullServer(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAProductThatForksIsSaidTo(t *testing.T) {
+	for field, forks := range map[string]bool{"redis_version": true, "dragonfly_version": false} {
+		said := ""
+		o := Options{Keys: All, Say: func(text string) { said += text + "\n" }}
+		if err := o.announce([]*node{{info: serverinfo.Info{field: "1", "maxmemory": "0"}}}); err != nil || strings.Contains(said, "forks") != forks {
+			t.Errorf("%s: got %v and\n%s", field, err, said)
+		}
+	}
+}

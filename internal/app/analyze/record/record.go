@@ -175,9 +175,12 @@ func (o *Options) announce(nodes []*node) error {
 		o.Keys = Touched
 		o.Say(fmt.Sprintf("%s of memory is in use; only --keys all saves that much", human.Bytes(float64(used))))
 	}
-	if o.Keys == Touched {
+	switch {
+	case o.Keys == Touched:
 		o.Say("the keys that the log names are read with DUMP afterwards")
-	} else {
+	case slices.ContainsFunc(nodes, func(n *node) bool { return n.info.Traits().OwnSettings }):
+		o.Say("each primary is asked for all its keys, as by a new replica")
+	default:
 		o.Say("each primary forks and sends all its keys, as for a new replica")
 	}
 	o.Say(tap.MonitorWarning(o.Duration))

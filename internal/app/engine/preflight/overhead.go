@@ -5,7 +5,9 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 	"slotbench/targets"
 )
 
@@ -30,7 +32,7 @@ func (s *Statement) checkTotalMemory() {
 	}
 	if policy := r.Target.Before[0].Policy; policy == "noeviction" || strings.HasPrefix(policy, "volatile-") {
 		s.Warnings.Addf(noEviction, "the keys may not fit into --total-memory, and a full node refuses writes unless it can evict: "+
-			"for a cache, add --server-arg 'maxmemory-policy allkeys-lru'")
+			"for a cache, add --server-arg %s", shell.Word(product.Named(r.Target.About.Product).CacheOption()))
 	}
 	if used < noticedOverhead*limit {
 		return
