@@ -144,6 +144,18 @@ func TestOnlyCalmPeriodsAreOutside(t *testing.T) {
 	}
 }
 
+func TestFailedRequestsAreNoThroughput(t *testing.T) {
+	all := migrationsIn("0-4|5-8; 0-3|4-8; =; =; =; =", true)
+	want := *Throughputs(all)
+	all[0].during.errors = 7
+	all[0].after.errors = 30
+	want.During.Requests -= 7
+	want.Outside.Requests -= 30
+	if got := *Throughputs(all); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
 func TestEachRequestIsInOneWindow(t *testing.T) {
 	events, _ := observe("0-4|5-8; =; 0-3|4-8; =; =; 0-2|3-8; =; =; =; =", true)
 	e := events[0]
