@@ -42,7 +42,7 @@ func (h *History) judge(gates []compare.Gate) {
 			if veto != "" && r.Outcome != compare.Broken {
 				r = gate.Overrule(r, veto)
 			}
-			h.Unfit = h.Unfit || veto != "" || (!anyValid && r.Outcome != compare.Held)
+			h.Unfit = h.Unfit || veto != "" || (!anyValid && r.Outcome != compare.Held && !s.lostBaseline(g.Metric, r))
 			h.Gates = append(h.Gates, r)
 		}
 	}

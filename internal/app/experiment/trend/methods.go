@@ -1,8 +1,10 @@
 package trend
 
 import (
+	"math"
 	"slices"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -28,6 +30,14 @@ func (s *Series) otherMethod(m *compare.Metric) func(*results.Record) string {
 		}
 		return def.MethodsDiffer(rec, newest)
 	}
+}
+
+// lostBaseline reports whether a gate cannot tell because another method has ended the history
+// of its metric, while the newest value is usable. The verdict is then not what keeps it from passing.
+func (s *Series) lostBaseline(m *compare.Metric, r compare.GateResult) bool {
+	otherMethod := s.otherMethod(m)
+	ended := slices.ContainsFunc(s.records, func(rec *results.Record) bool { return otherMethod(rec) != "" })
+	return ended && r.Reason == gate.NotMeasured && !math.IsNaN(s.metricHistory(m).median(s.newestBatch()))
 }
 
 const whyFewConnections = "its peak throughput, and so its rate, was limited by fixed connections; other runs raise them"

@@ -57,3 +57,18 @@ func TestAnotherMethodEndsOnlyItsMetrics(t *testing.T) {
 		}
 	}
 }
+
+func TestLongerKeysDoNotMakeANoisyNightUnfit(t *testing.T) {
+	for verdict, unfit := range map[string]bool{results.ClientBound: false, results.Errors: true} {
+		h := analyse(t, nightly(11, func(night int, rec *results.Record) {
+			rec.Nodes = []results.Node{{RSSBytes: new(int64(1e6))}}
+			if night == 10 {
+				rec.Config.KeyPrefix = "longer:"
+				rec.Verdict.Status = verdict
+			}
+		}), "memory < +10%")
+		if h.Gates[0].Outcome != compare.CannotTell || h.Unfit != unfit {
+			t.Errorf("%s: unfit is %v, gates %+v", verdict, h.Unfit, h.Gates)
+		}
+	}
+}
