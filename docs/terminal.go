@@ -31,7 +31,7 @@ func (p Page) Terminal() string {
 		switch {
 		case strings.HasPrefix(line, "```"):
 			for at++; at < len(lines) && !strings.HasPrefix(lines[at], "```"); at++ {
-				if !strings.HasPrefix(line, "```output") {
+				if strings.HasPrefix(line, "```sh") {
 					lines[at] = shell.AsInstalled(lines[at])
 				}
 				out.WriteString("    " + lines[at] + "\n")
