@@ -70,7 +70,8 @@ func (r *MigrationRow) fill(records []*results.Record, figure func(metric string
 	r.Errors = counts.Errors
 	var moves []results.Migration
 	for _, rec := range records {
-		r.Error = cmp.Or(r.Error, firstFailure(rec.Migrations), rec.Partial, strings.Join(rec.Harm, "; "))
+		failures := lists.Map(rec.Migrations, func(m results.Migration) string { return m.Error })
+		r.Error = cmp.Or(r.Error, cmp.Or(failures...), rec.Partial, strings.Join(rec.Harm, "; "))
 		if len(rec.Migrations) == 0 {
 			r.Error = cmp.Or(r.Error, "nothing was migrated")
 			continue
@@ -104,16 +105,6 @@ func (r *MigrationRow) fill(records []*results.Record, figure func(metric string
 	r.SamplesDuring = int64(*lists.MedianOf(moves, func(m results.Migration) *float64 { return new(float64(m.SamplesDuring)) }))
 	r.CPUSeconds = lists.MedianOf(moves, func(m results.Migration) *float64 { return m.CPUSeconds })
 	r.DuringLowerBounds = moves[0].DuringLowerBounds
-}
-
-// firstFailure returns the error of the first migration that failed, or "".
-func firstFailure(all []results.Migration) string {
-	for _, m := range all {
-		if m.Error != "" {
-			return m.Error
-		}
-	}
-	return ""
 }
 
 // Move is a MigrationRow with what else its runs know. The row itself must stay comparable.

@@ -58,7 +58,7 @@ func writeTable(w io.Writer, doc *human.Document, format string) error {
 	}
 	if format == CSVSummary {
 		for i, row := range rows {
-			if !slices.ContainsFunc(row, func(f human.Field) bool { return f.Name == noticesColumn }) {
+			if human.FieldNamed(row, noticesColumn) == nil {
 				rows[i] = append(slices.Clip(row), NoticeCodes(doc.Notices))
 			}
 		}
@@ -73,7 +73,7 @@ func WriteFields(w io.Writer, rows [][]human.Field) error {
 
 // Fields returns the cells of a flattened struct for WriteFields.
 func (row Cells) Fields() []human.Field {
-	return lists.Map(row, func(c Cell) human.Field { return human.Field{Name: c.Name, Value: c} })
+	return lists.Map(row, func(c Cell) human.Field { return human.Field{Name: c.Name, Value: c.Text} })
 }
 
 // NoticeCodes returns the codes of errors and warnings as the last field of a summary's
@@ -107,9 +107,6 @@ func sheet(rows [][]human.Field) [][]string {
 
 // fieldText returns the value of a human.Field as a cell.
 func fieldText(value any) string {
-	if c, ok := value.(Cell); ok {
-		return c.Text
-	}
 	v := reflect.Indirect(reflect.ValueOf(value))
 	if !v.IsValid() {
 		return ""

@@ -290,7 +290,7 @@ func (r *Result) notes() []string {
 		notes = append(notes, fmt.Sprintf("few cores: the servers had more threads than loadgen left them of this machine's %s",
 			human.Counted(r.sample.Environment.CPUs, "CPU")))
 	}
-	if r.has(func(p Point) bool { return p.mode != "" && p.mode != r.sample.Target.Mode }) {
+	if r.has(func(p Point) bool { return p.sample != nil && p.sample.Target.Mode != r.sample.Target.Mode }) {
 		notes = append(notes, "some points are clusters and others standalone servers, which do less for each request")
 	}
 	if !r.sample.Target.Launched {
