@@ -130,7 +130,7 @@ type Record struct {
 	// Gates holds the limits that the user set on this run, with their outcomes.
 	Gates []GateResult `json:"gates,omitempty"`
 	// Figures holds the main results with their ranges, for readers of the JSON.
-	Figures []Figure `json:"figures,omitempty" csv:"-"`
+	Figures []Figure `json:"figures,omitempty"`
 	// Impact sums up Events and Migrations for readers of the JSON; see compare.ImpactOf.
 	Impact *Impact `json:"impact,omitempty" csv:"-"`
 

@@ -11,8 +11,15 @@
 //
 // # Adding a metric
 //
-// Add a row to metric.go, with a function that reads it from a record. Gates, comparisons and the
-// pages of several runs read that table. List it in docs/gates.md too; a test checks that.
+//  1. Add a [Metric] at the end of the list in metric.go, with its Name, Title, Unit, Help and a function
+//     value that reads it from a record. If the record lacks the data, see the comment of package results.
+//  2. Describe its name in docs/gates.md, and its [Metric.Column] in docs/reference/reports.md.
+//  3. Append figures.COLUMN to results/report/columns/runs.txt, and update the golden files:
+//     go test -short ./results/report ./cmd/loadgen -rewrite
+//
+// Gates then take it, comparisons test it, JSON has it, and it is the last column of CSV. It has a row in the
+// tables of a run, a comparison and migrate, and in that of a sweep if it differs between the points. The
+// fields shows and Place restrict that row. internal/app/experiment/newmetric tests all this.
 package assess
 
 import (

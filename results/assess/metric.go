@@ -240,6 +240,7 @@ func buildMetrics() []*Metric {
 			redirects("MOVED", func(r moveRedirects) float64 { return r.moved }),
 			redirects("ASK", func(r moveRedirects) float64 { return r.ask }),
 			redirects("TRYAGAIN", func(r moveRedirects) float64 { return r.tryAgain }),
+			// A new metric goes here, so that no column of CSV moves.
 		},
 	)
 }
@@ -287,8 +288,11 @@ func perQuantile(prefix, title, help, ends string, complete func(*Metric, quanti
 func (m *Metric) Of(l results.Latency) float64 { return m.quantile.of(l) }
 
 // ShownFor reports whether a comparison of these runs tests the metric.
-func (m *Metric) ShownFor(records []*results.Record) bool {
-	return !m.Hidden && slices.ContainsFunc(records, func(rec *results.Record) bool {
+func (m *Metric) ShownFor(records []*results.Record) bool { return !m.Hidden && m.MattersFor(records) }
+
+// MattersFor reports whether any of the runs has a value that is of interest.
+func (m *Metric) MattersFor(records []*results.Record) bool {
+	return slices.ContainsFunc(records, func(rec *results.Record) bool {
 		_, has := m.value(rec)
 		return has && (m.shows == nil || m.shows(rec))
 	})

@@ -39,8 +39,11 @@ var storedOrder = strings.Fields(`throughput capacity achieved-rate p50 p99 p99.
 	during.p99 downtime lost-writes skew outside.throughput during.throughput migration.rate redirects.moved redirects.ask
 	redirects.tryagain redirects during.max skew.after skew.threads cpu.used cpu.throughput delivery.p99 undisturbed.p99 memory`)
 
-// Tabled returns the metrics that the table may show. Those that are not in storedOrder come last.
-func Tabled() []*Metric {
-	later := lists.Where(Metrics, func(m *Metric) bool { return m.Place != NoRow && !slices.Contains(storedOrder, m.Name) })
-	return append(lists.Map(storedOrder, Named), later...)
-}
+// Tabled returns the metrics that the table may show.
+func Tabled() []*Metric { return append(lists.Map(storedOrder, Named), Appended()...) }
+
+// Appended returns those of them that came after storedOrder. Every CSV ends with their columns.
+func Appended() []*Metric { return lists.Where(Metrics, (*Metric).IsAppended) }
+
+// IsAppended reports whether the metric is one of Appended.
+func (m *Metric) IsAppended() bool { return m.Place != NoRow && !slices.Contains(storedOrder, m.Name) }

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -42,11 +43,11 @@ func (c *Comparison) Benchstat(w io.Writer) error {
 				}
 				value, ok := m.Value(run.Record)
 				unit, known := benchUnits[m.Unit]
-				if !ok || !known || m.def.Hidden {
+				if !ok || ((!known || m.def.Hidden) && !m.def.IsAppended()) {
 					continue
 				}
 				fmt.Fprintf(&out, "Benchmark%s/%s %d %s %s\n", benchName(run.Record.Name), benchName(m.Title),
-					max(1, run.Record.Totals.Succeeded), benchNumber(value*unit.factor), unit.name)
+					max(1, run.Record.Totals.Succeeded), benchNumber(value*cmp.Or(unit.factor, 1)), cmp.Or(unit.name, string(m.Unit)))
 			}
 		}
 	}

@@ -248,7 +248,7 @@ func Compare(sides []Side, o Options) (*Comparison, error) {
 func (c *Comparison) describedMetrics(primary *Metric) (described []*Metric) {
 	moved := slices.ContainsFunc(c.Sides, func(s Summary) bool { return s.MovedSlots != nil })
 	for _, m := range assess.Tabled() {
-		if m.Hidden && m.Place != assess.Remark && !m.CountsHarm() && m != primary.def && (moved || !strings.HasPrefix(m.Name, "outside.")) {
+		if m.Hidden && m.Place != assess.Remark && m.Name != "lost-writes" && m != primary.def && (moved || !strings.HasPrefix(m.Name, "outside.")) {
 			described = append(described, knownMetric(m.Name))
 		}
 	}

@@ -5,10 +5,12 @@ import (
 	"reflect"
 	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/tables"
 )
 
@@ -18,6 +20,7 @@ var recordColumns = &output.Columns{
 	First:  []reflect.Type{reflect.TypeFor[[]results.Migration](), reflect.TypeFor[[]results.Event](), reflect.TypeFor[[]results.Delivery]()},
 	Joined: []string{"verdict.reasons"},
 	Custom: map[string]func(any) output.Cells{
+		"figures": appendedFigures,
 		"gates": func(all any) output.Cells {
 			names, texts := gate.Columns(all.([]gate.Result))
 			return output.Cells{{Name: names[0], Text: texts[0]}, {Name: names[1], Text: texts[1]}}
@@ -33,6 +36,17 @@ var recordColumns = &output.Columns{
 		reflect.TypeFor[results.Node]():      columnsOf("nodes"),
 		reflect.TypeFor[results.Interval]():  columnsOf("intervals"),
 	},
+}
+
+// appendedFigures returns the columns of assess.Appended, given the figures of a record.
+func appendedFigures(figures any) output.Cells {
+	return lists.Map(assess.Appended(), func(m *assess.Metric) output.Cell {
+		cell := output.Cell{Name: "figures." + m.Column(), Numeric: true}
+		if f := lists.Find(figures.([]results.Figure), func(f *results.Figure) bool { return f.Metric == m.Name }); f != nil {
+			cell.Text = output.Number(f.Value)
+		}
+		return cell
+	})
 }
 
 // columnFiles lists the columns of each table in their order. Scripts read them by position,

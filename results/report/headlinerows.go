@@ -346,7 +346,7 @@ func (h *headline) furtherMetrics() (metrics []string) {
 	}
 	for _, place := range []assess.Place{assess.PlainRow, assess.RepeatedRow} {
 		for _, m := range assess.Metrics {
-			if m.Place == place && (place == assess.PlainRow || h.isRepeated()) && m.ShownFor(h.records()) {
+			if m.Place == place && (place == assess.PlainRow || h.isRepeated()) && m.MattersFor(h.records()) {
 				metrics = append(metrics, m.Name)
 			}
 		}

@@ -104,10 +104,11 @@ const (
 		throughput_outside_ops_per_s throughput_during_ops_per_s max_during_us skew_after_ratio`
 )
 
-// Select returns the row of a summary with the given columns, which spaces separate. Each has the first
-// field of its name, or is empty. The column "bounds" must be among them, and describes the others.
+// Select returns the row of a summary with the given columns, which spaces separate, and those of assess.Appended. Each
+// has the first field of its name, or is empty. The column "bounds" must be among them, and describes the others.
 func Select(columns string, fields []human.Field) []human.Field {
-	row := lists.Map(strings.Fields(columns), func(name string) human.Field {
+	names := append(strings.Fields(columns), lists.Map(assess.Appended(), (*assess.Metric).Column)...)
+	row := lists.Map(names, func(name string) human.Field {
 		return lists.ValueOr(human.FieldNamed(fields, name), human.Field{Name: name})
 	})
 	human.FieldNamed(row, "bounds").Value = BoundsOf(row)

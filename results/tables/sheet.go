@@ -2,6 +2,7 @@ package tables
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -21,7 +22,8 @@ const (
 
 // FigureField returns a figure in the column of its metric.
 func FigureField(f assess.Figure) human.Field {
-	return human.Field{Name: assess.Named(f.Metric).Column(), Value: If(f.IsShown(), f.Value), Bound: f.Bound()}
+	m := assess.Named(f.Metric)
+	return human.Field{Name: m.Column(), Added: m.IsAppended(), Value: If(f.IsShown(), f.Value), Bound: f.Bound()}
 }
 
 // BoundsOf returns the column "bounds" of a row, which names the values that are no plain measurements.
@@ -31,35 +33,45 @@ func BoundsOf(row []human.Field) string {
 }
 
 // Sheet is that table as CSV, with a row for each system. The name and the numbers come before
-// all texts, so that a spreadsheet can chart them as they are.
+// all texts, so that a spreadsheet can chart them as they are. Only Added values follow the texts.
 type Sheet []SheetRow
 
 // SheetRow is a system, or a point of a sweep.
 type SheetRow struct {
-	Name      string
-	fields    []human.Field
-	footnotes []string
+	Name          string
+	fields, added []human.Field
+	footnotes     []string
 }
 
 // Put sets a value in a row, with the codes of its footnotes. Columns keep the order of their first values.
 func (s Sheet) Put(row int, v human.Field, footnotes ...string) {
 	own := &s[row]
-	_, v.Added = v.Value.(string)
-	if human.FieldNamed(own.fields, v.Name) == nil {
+	if human.FieldNamed(*own.listFor(v), v.Name) == nil {
+		_, isText := v.Value.(string)
 		for i := range s {
-			s[i].fields = append(s[i].fields, human.Field{Name: v.Name, Added: v.Added})
+			list := s[i].listFor(v)
+			*list = append(*list, human.Field{Name: v.Name, Added: v.Added || isText})
 		}
 	}
-	*human.FieldNamed(own.fields, v.Name) = v
+	field := human.FieldNamed(*own.listFor(v), v.Name)
+	field.Value = v.Value
+	field.Bound = v.Bound
 	own.footnotes = append(own.footnotes, lists.Map(footnotes, func(code string) string { return v.Name + ":" + code })...)
+}
+
+func (r *SheetRow) listFor(v human.Field) *[]human.Field {
+	if v.Added {
+		return &r.added
+	}
+	return &r.fields
 }
 
 // Section returns the sheet as a part of a document.
 func (s Sheet) Section() human.Section {
 	t := human.NewTable("").Named(SheetName)
 	for _, row := range s {
-		t.PutHidden(human.Text("name", row.Name), human.Cell{Fields: row.fields}.
-			WithAdded("bounds", BoundsOf(row.fields)).WithAdded("footnotes", strings.Join(row.footnotes, " ")))
+		notes := human.Cell{}.WithAdded("bounds", BoundsOf(slices.Concat(row.fields, row.added))).WithAdded("footnotes", strings.Join(row.footnotes, " "))
+		t.PutHidden(human.Text("name", row.Name), human.Cell{Fields: row.fields}, notes, human.Cell{Fields: row.added})
 	}
 	return human.Section{Table: t}
 }
