@@ -58,7 +58,7 @@ func TestMigrateComparesRuns(t *testing.T) {
 	if again := s.reported("csv-summary"); again != s.stdout.String() {
 		t.Errorf("the folder gives another summary:\n%s", again)
 	}
-	if text := strings.Join(strings.Fields(s.reported("table")), " "); !strings.Contains(text, "in migration (−75") || strings.Contains(text, "warning") {
+	if text := strings.Join(strings.Fields(s.reported("table")), " "); !strings.Contains(text, "in migration time (−75") || strings.Contains(text, "warning") {
 		t.Errorf("want a conclusion, and no warning: %s", text)
 	}
 	simulate(t, open, tenSlots+"--runs 5 --out", s.out).exits(exitUsage)

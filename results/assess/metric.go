@@ -53,6 +53,8 @@ type Metric struct {
 	during    bool
 	outside   bool
 	redirects bool
+	// samples returns the requests of a run that a percentile rests on, and how many it needs. It is nil for other metrics.
+	samples func(*results.Record) (have, needed int64)
 	// follows names the metric whose caveats this one shares: the whole of which it is a part, or
 	// the time by which it divides an amount.
 	follows string
@@ -178,6 +180,7 @@ func buildMetrics() []*Metric {
 		perQuantile("delivery.", "delivery", "time until a receiver had read a message (the slowest group)",
 			"messages were delivered", func(m *Metric, q quantile) {
 				m.value = func(r *results.Record) (float64, bool) { return delivery(r, q.of) }
+				m.samples = q.samplesOf(func(r *results.Record) results.Latency { return slowestDelivery(r, q.of) })
 				if q.name == "p99" {
 					m.Place = PlainRow
 					m.column = "p99_delivery_us"
@@ -278,6 +281,7 @@ func perQuantile(prefix, title, help, ends string, complete func(*Metric, quanti
 		complete(m, q)
 		if m.latency != nil {
 			m.quantile = &q
+			m.samples = q.samplesOf(m.latency)
 			m.value = func(r *results.Record) (float64, bool) { return q.of(m.latency(r)), m.latency(r).Count > 0 }
 		}
 		return m

@@ -184,7 +184,7 @@ func outside(name string) *Metric {
 		Place: MainRow, column: name + "_outside_us", steady: true,
 		Help:     "response time while no slot migrates",
 		whyNone:  because("the record has no requests apart from its migrations"),
-		quantile: q, latency: latency, shows: migrated,
+		quantile: q, latency: latency, samples: q.samplesOf(latency), shows: migrated,
 		value: func(r *results.Record) (float64, bool) { return q.of(latency(r)), latency(r).Count > 0 },
 	}
 }

@@ -22,12 +22,17 @@ func hits(r *results.Record) (float64, bool) {
 // it was received, for the slowest group of receivers. ok is false if no group
 // has recorded a delay.
 func delivery(r *results.Record, quantile func(results.Latency) float64) (longest float64, ok bool) {
+	slowest := slowestDelivery(r, quantile)
+	return quantile(slowest), slowest.Count > 0
+}
+
+func slowestDelivery(r *results.Record, quantile func(results.Latency) float64) (slowest results.Latency) {
 	for _, d := range r.Deliveries {
-		if d.Response.Count > 0 {
-			longest, ok = max(longest, quantile(d.Response)), true
+		if d.Response.Count > 0 && quantile(d.Response) >= quantile(slowest) {
+			slowest = d.Response
 		}
 	}
-	return longest, ok
+	return slowest
 }
 
 func capacity(r *results.Record) (float64, bool) {

@@ -105,7 +105,7 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 	doc.Origin.Subject = tables.Distinct(lists.Map(records, heads.Product))
 	doc.Commands = tables.Commands(records...)
 	doc.Notices = comparisonNotices(c).Where(h.concerns)
-	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: conclusions(c)}}
+	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: h.conclusions(c)}}
 	doc.Sections = append(doc.Sections, gate.Section(c.Gates))
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
 	if len(c.Against) == 0 {
@@ -255,7 +255,7 @@ func amongSection(c *compare.Comparison) human.Section {
 	}
 	t := human.NewTable("", "change", fmt.Sprintf("%.0f %% interval", 100*c.Confidence), "p", "").Texts(4)
 	for i := range c.Among {
-		change := c.Among[i].Primary()
+		change := supported(c, c.Among[i]).Primary()
 		t.Add(versus(&c.Among[i]), shownChange(change), intervalText(change.Interval), pText(change.Corrected), outcomeText(change))
 	}
 	return human.Section{Title: "The candidates compared with each other: " + metricTitle(c.Primary), Table: t}

@@ -149,7 +149,7 @@ const (
 // result of each side, the main metrics as bars, and the properties in which the
 // sides differ.
 func overview(c *compare.Comparison, h *headline, notices notice.List) []human.Section {
-	answer := human.Section{Lead: conclusions(c)}
+	answer := human.Section{Lead: h.conclusions(c)}
 	if !isSingleRuns(c) {
 		answer.Lead = append(answer.Lead, human.Remark(basis(c)))
 	}

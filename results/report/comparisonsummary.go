@@ -26,7 +26,7 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 		details = "Details: loadgen report " + shell.Path(o.Path)
 	}
 	return writeScreen(w, h.screenNotices(comparisonNotices(c)), o, func(room squeeze) *human.Document {
-		answer := []human.Section{h.section(o.Width, room), h.hints(), {Gap: true, Notes: conclusions(c)}, gate.Section(c.Gates)}
+		answer := []human.Section{h.section(o.Width, room), h.hints(), {Gap: true, Notes: h.conclusions(c)}, gate.Section(c.Gates)}
 		return &human.Document{Sections: slices.Concat(answer, departuresOfSides(c, true), []human.Section{among, {Notes: human.Say(details)}})}
 	})
 }

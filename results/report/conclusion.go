@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,24 +15,24 @@ import (
 	"slotbench/results/tables"
 )
 
-// metricFamilies holds the metrics that a conclusion can name, the most
-// important first. The metrics of a family measure nearly the same thing, so a
-// conclusion names at most maxPerFamily of them.
-var metricFamilies = [][]string{
-	{"p99", "p50", "p99.9", "p90", "service.p99", "service.p50", "service.p99.9", "service.p90"},
-	{"undisturbed.p99"},
-	{"delivery.p99", "delivery.p50", "delivery.p99.9", "delivery.p90"},
-	{"throughput"}, {"capacity"}, {"cpu"}, {"memory", "memory.key"}, {"migration"}, {"pause"},
-}
-
-// maxPerFamily limits how many metrics from one family a conclusion names.
-const maxPerFamily = 2
-
-// throughputMatters reports whether a change in throughput is worth mentioning
-// although both sides were offered the same load. The change must be
-// statistically significant and at least compare.LeastDifference.
-func throughputMatters(change *compare.Change) bool {
-	return change != nil && change.Interval != nil && max(change.Ratio-1, 1-change.Ratio) >= compare.LeastDifference-1 && !change.Interval.Holds(1)
+// supported returns a pair without claims about percentiles that have too few requests. Those of each
+// run count, but of interleaved runs all requests do for the primary metric, which was chosen in advance.
+func supported(c *compare.Comparison, p compare.Pair) *compare.Pair {
+	base, other := c.Side(p.Base), c.Side(p.Other)
+	if base == nil || other == nil || len(base.Records()) == 0 { // a comparison from JSON has no runs
+		return &p
+	}
+	p.Changes = lists.Map(p.Changes, func(change compare.Change) compare.Change {
+		m := assess.Named(change.Metric)
+		pooled := change.Primary && base.InTurns() && other.InTurns()
+		why := cmp.Or(m.WhyTooFew(base.Records(), pooled), m.WhyTooFew(other.Records(), pooled))
+		if why != "" && (differs(&change) || (change.Primary && change.Outcome == compare.NoneShown)) {
+			change.Outcome = compare.NoClaim
+			change.Note = why
+		}
+		return change
+	})
+	return &p
 }
 
 // differs reports whether a change, which may be nil, shows a difference.
@@ -39,34 +40,39 @@ func differs(change *compare.Change) bool {
 	return change != nil && (change.Outcome == compare.Better || change.Outcome == compare.Worse)
 }
 
-// differences returns the changes that the conclusion names: the primary metric
-// first, then the metrics of each family.
-func differences(c *compare.Comparison, p *compare.Pair) []*compare.Change {
-	var all []*compare.Change
+// differences returns the changes that the conclusion names: the primary metric, and then the rows
+// of the table. Many percentiles worsen together, so it names a worseRow only if it says much more than the others.
+func (h *headline) differences(p *compare.Pair) (all []*compare.Change) {
 	if primary := p.Primary(); differs(primary) {
 		all = append(all, primary)
 	}
-	for _, family := range metricFamilies {
-		named := 0
-		for _, name := range family {
-			change := p.Change(name)
-			switch {
-			case named == maxPerFamily, !differs(change):
-				continue
-			case name == "throughput" && c.Primary != name && !throughputMatters(change):
-				continue
-			case name == "capacity" && differs(p.Change("throughput")): // both are the peak
-				continue
-			case named > 0 && strings.Contains(name, "."): // a variant of a metric that is already named
-				continue
-			}
-			named++
-			if !change.Primary {
-				all = append(all, change)
-			}
+	for _, r := range h.rows {
+		change := p.Change(r.metric)
+		if !differs(change) || change.Primary {
+			continue
+		}
+		said := slices.ContainsFunc(all, func(named *compare.Change) bool {
+			isAlike := named.Outcome == change.Outcome && metricNamed(named.Metric).Unit == metricNamed(r.metric).Unit
+			return isAlike && change.Ratio < assess.StallFactor*named.Ratio
+		})
+		if r.kind != worseRow || !said {
+			all = append(all, change)
 		}
 	}
 	return all
+}
+
+// concludesOn reports whether any conclusion names a metric.
+func (h *headline) concludesOn(metric string) bool {
+	return slices.ContainsFunc(h.columns, func(c *column) bool {
+		return c.against != nil && slices.Contains(h.differences(c.against), c.against.Change(metric))
+	})
+}
+
+// titleOf returns the title of a metric's row, or its own if no system has a value.
+func (h *headline) titleOf(metric string) string {
+	r := lists.Find(h.rows, func(r *row) bool { return r.metric == metric })
+	return cmp.Or(strings.TrimSpace(orZero(r).title), metricTitle(metric))
 }
 
 // isSingleRuns reports whether each side has one run, so that there are no statistics.
@@ -75,17 +81,17 @@ func isSingleRuns(c *compare.Comparison) bool {
 }
 
 // conclusions returns the conclusion for each side other than the base.
-func conclusions(c *compare.Comparison) []human.Line {
+func (h *headline) conclusions(c *compare.Comparison) []human.Line {
 	if len(c.Against) > 0 && isSingleRuns(c) {
 		return human.Say(fmt.Sprintf("Single runs differ by chance: --runs %d tests which differences are real.", c.MinRuns))
 	}
-	return lists.Map(c.Against, func(p compare.Pair) human.Line { return conclusion(c, &p) })
+	return lists.Map(c.Against, func(p compare.Pair) human.Line { return h.conclusion(supported(c, p)) })
 }
 
 // conclusion returns what a pair's runs show, and what they cannot show.
-func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
+func (h *headline) conclusion(p *compare.Pair) human.Line {
 	primary := p.Primary()
-	title := metricTitle(primary.Metric)
+	title := h.titleOf(primary.Metric)
 	switch {
 	case primary.Outcome == compare.NoClaim && p.Claim != "":
 		return human.Line{Text: fmt.Sprintf("Nothing can be said of %s against %s: %s.", p.Other, p.Base, p.Claim)}
@@ -93,8 +99,8 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 		return human.Line{Text: fmt.Sprintf("Too few runs to tell %s from %s: at least %d of each are needed. The %s is %s, which may be chance.",
 			p.Other, p.Base, compare.MinRuns, title, changeText(primary.Ratio))}
 	}
-	all := differences(c, p)
-	primaryText := undecidedText(primary)
+	all := h.differences(p)
+	primaryText := undecidedText(title, primary)
 	open := primary.Outcome == compare.NoClaim || primary.Outcome == compare.NotMeasured
 	switch {
 	case len(all) > 0:
@@ -105,7 +111,7 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 	}
 	by := map[string][]string{}
 	for _, change := range all {
-		by[change.Outcome] = append(by[change.Outcome], fmt.Sprintf("%s (%s)", metricTitle(change.Metric), changeText(change.Ratio)))
+		by[change.Outcome] = append(by[change.Outcome], fmt.Sprintf("%s (%s)", h.titleOf(change.Metric), changeText(change.Ratio)))
 	}
 	first, second := compare.Worse, compare.Better
 	if all[0].Outcome == compare.Better {
@@ -133,8 +139,7 @@ func conclusion(c *compare.Comparison, p *compare.Pair) human.Line {
 }
 
 // undecidedText describes a change that is neither better nor worse.
-func undecidedText(change *compare.Change) string {
-	title := metricTitle(change.Metric)
+func undecidedText(title string, change *compare.Change) string {
 	text := title + ": " + changeText(change.Ratio)
 	switch change.Outcome {
 	case compare.NotMeasured:

@@ -58,6 +58,7 @@ const (
 	mainRow    rowKind = iota + 1 // throughput, p99, migration time or slot skew
 	adviceRow                     // it only names a flag
 	verdictRow                    // it says that a system has no result
+	worseRow                      // it is only there because a system is worse in it
 )
 
 func (r row) isEmpty() bool {
@@ -106,7 +107,7 @@ func comparisonHeadline(c *compare.Comparison) *headline {
 		side := &c.Sides[i]
 		col := &column{head: head, records: side.Records(), figure: side.Assessed, counts: side.RunCounts, side: side}
 		if i > 0 && min(side.Runs, c.Sides[0].Runs) >= c.MinRuns {
-			col.against = &c.Against[i-1]
+			col.against = supported(c, c.Against[i-1])
 		}
 		h.columns = append(h.columns, col)
 	}

@@ -23,6 +23,7 @@ func (h headline) sheet() human.Section {
 	for _, r := range table.rows {
 		for i, c := range r.cells {
 			for _, v := range c.values {
+				v.Added = v.Added || r.kind == worseRow
 				sheet.Put(i, v, lists.Map(c.marks, func(f *footnote) string { return string(f.code) })...)
 			}
 		}
@@ -40,7 +41,9 @@ const softBreak = "\t"
 // with 0, for any medium.
 func (h *headline) section(width int, room squeeze) human.Section {
 	s := human.Section{ID: tables.HeadlineID, Role: human.Answer, Layout: human.Large, Lead: h.conditions(room)}
-	rows := slices.DeleteFunc(slices.Clone(h.rows), func(r row) bool { return r.kind == adviceRow && room >= withoutAdvice })
+	rows := slices.DeleteFunc(slices.Clone(h.rows), func(r row) bool {
+		return (r.kind == adviceRow && room >= withoutAdvice) || (r.kind == worseRow && room >= withoutCommands && !h.concludesOn(r.metric))
+	})
 	texts := lists.Map(rows, printed)
 	grid := append([][]string{append([]string{""}, lists.Map(h.heads, title)...)}, gridOf(texts)...)
 	switch {

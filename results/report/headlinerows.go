@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/compare"
 	"slotbench/results/heads"
 	"slotbench/results/tables"
 )
@@ -38,14 +39,34 @@ func (h *headline) allRows() []row {
 		h.figuresIf("during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }),
 		h.duringRow(), h.skewRow(), h.figures("skew.threads"))
 	for _, metric := range h.furtherMetrics() {
-		if !slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() }) {
-			r := h.figures(metric)
-			r.title = cmp.Or(h.wholeRunTitle(metric), metricTitle(metric))
-			rows = append(rows, r)
+		if !hasRow(rows, metric) {
+			rows = append(rows, h.furtherRow(metric))
+		}
+	}
+	for _, m := range assess.Metrics {
+		isPeak := (m.Name == "throughput" || m.Name == "capacity") && h.all(assess.RateIsChosen) // one row stands for both
+		isWorse := func(c *column) bool {
+			return c.against != nil && orZero(c.against.Change(m.Name)).Outcome == compare.Worse
+		}
+		if slices.ContainsFunc(h.columns, isWorse) && !hasRow(rows, m.Name) && !isPeak {
+			rows = append(rows, h.furtherRow(m.Name).as(worseRow))
 		}
 	}
 	return append(rows, h.counts("errors", errorsCell), h.lostRow(),
 		h.counts("verdict", h.verdictCell).as(verdictRow), h.words("gates", "gates", gatesText))
+}
+
+func hasRow(rows []row, metric string) bool {
+	return slices.ContainsFunc(rows, func(r row) bool { return r.metric == metric && !r.isEmpty() })
+}
+
+// furtherRow returns the row of a metric below the main ones, where it needs its whole title.
+func (h *headline) furtherRow(metric string) row {
+	r := h.figures(metric)
+	if assess.Named(metric).Place == assess.MainRow {
+		r.title = cmp.Or(h.wholeRunTitle(metric), metricTitle(metric))
+	}
+	return r
 }
 
 // figures returns the row of a metric.
@@ -151,7 +172,7 @@ func (h *headline) latencyRow(percentile string) row {
 	return h.ordinaryRow(percentile, func(*column) bool { return true }, hasMigration)
 }
 
-// wholeRunTitle names a metric that the table has only if it decides a comparison with migrations.
+// wholeRunTitle names a metric that the table has only for the conclusion of a comparison with migrations.
 // It returns "" for others.
 func (h *headline) wholeRunTitle(metric string) string {
 	if metric == "p50" || metric == "p99" || (metric == "throughput" && h.dividesThroughput()) {

@@ -76,7 +76,7 @@ const (
 	whole             squeeze = iota
 	withoutAdvice             // the row that only names a flag
 	withoutGaps               // empty lines
-	withoutCommands           // a line says where they are
+	withoutCommands           // a line says where they are; a comparison loses each worseRow that no conclusion names
 	withFewWarnings           // the gravest, and a count of the others
 	withoutConditions         // all but the load
 )

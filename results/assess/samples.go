@@ -1,0 +1,45 @@
+package assess
+
+import (
+	"fmt"
+	"math"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// tailSamples is the number of requests that must be slower than a percentile, as for the p99 of a migration.
+const tailSamples = results.MinWindowSamples / 100
+
+// samplesOf returns Metric.samples for the quantile of some times. A mean or a maximum has none.
+func (q quantile) samplesOf(times func(*results.Record) results.Latency) func(*results.Record) (have, needed int64) {
+	if q.share == 0 || q.share == 1 {
+		return nil
+	}
+	return func(r *results.Record) (have, needed int64) {
+		return times(r).Count, int64(math.Round(tailSamples / (1 - q.share)))
+	}
+}
+
+// WhyTooFew says that the typical run, or all runs if they are pooled, had too few requests for a
+// conclusion about a percentile. Otherwise it returns "".
+func (m *Metric) WhyTooFew(runs []*results.Record, pooled bool) string {
+	if m.samples == nil || len(runs) == 0 {
+		return ""
+	}
+	var needed int64
+	counts := make([]int64, len(runs))
+	for i, run := range runs {
+		counts[i], needed = m.samples(run)
+	}
+	have, within := lists.Median(counts), "a run"
+	if pooled {
+		have, within = lists.Sum(counts), "in all"
+	}
+	// It rounds, since a second at 1,000 ops/s has a few more or fewer requests by chance.
+	if above := float64(tailSamples*have) / float64(needed); math.Round(above) >= tailSamples {
+		return ""
+	}
+	return fmt.Sprintf("%s %s are too few for this percentile, which needs %s", human.Counted(have, "request"), within, human.Count(needed))
+}

@@ -1,0 +1,80 @@
+package report
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"slotbench/results"
+	"slotbench/results/compare"
+)
+
+// againstChanged compares five runs with five others, to which a change was made. Each has some requests.
+func againstChanged(t *testing.T, requests int64, change func(*results.Totals)) *compare.Comparison {
+	t.Helper()
+	sides := []compare.Side{contender("a", 5, 1), contender("b", 5, 1)}
+	for i, side := range sides {
+		for _, run := range side.Runs {
+			rec := run.Record
+			rec.Migrations = nil
+			rec.Totals.Response.Count = requests
+			rec.Totals.Service.Count = requests
+			if i == 1 {
+				rec.Started = rec.Started.Add(time.Second)
+				change(&rec.Totals)
+			}
+		}
+	}
+	c, err := compare.Compare(sides, compare.Options{Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestConclusionSpeaksOnlyOfRows(t *testing.T) {
+	slowTail := func(t *results.Totals) { t.Service.P999 *= 2 }
+	for name, test := range map[string]struct {
+		requests int64
+		change   func(*results.Totals)
+		says     string
+		hasRow   bool // for the service p99.9
+	}{
+		"worse":                   {10_000, slowTail, "in service p99.9 (+100 %). No difference shown in p99 latency", true},
+		"too few":                 {9_000, slowTail, "No difference shown between", false},
+		"better":                  {10_000, func(t *results.Totals) { t.Service.P999 /= 2 }, "No difference shown between", false},
+		"too few for the primary": {500, func(t *results.Totals) { t.Response.P99 *= 2 }, "+100 %, but 500 requests a run are too few", false},
+		"both ways": {10_000, func(t *results.Totals) {
+			slowTail(t)
+			t.Response.P50 /= 2
+		}, "in p50 latency (−50.0 %), but WORSE in service p99.9", true},
+	} {
+		c := againstChanged(t, test.requests, test.change)
+		h := comparisonHeadline(c)
+		if got := h.conclusions(c)[0].Text; !strings.Contains(got, test.says) || hasRow(h.rows, "service.p99.9") != test.hasRow {
+			t.Errorf("%s: want %q in %q, and a row: %t", name, test.says, got, test.hasRow)
+		}
+		if !slices.ContainsFunc(c.Against[0].Changes, func(c compare.Change) bool { return differs(&c) }) {
+			t.Errorf("%s: the comparison itself has lost the difference", name)
+		}
+	}
+}
+
+func TestALowScreenKeepsTheRowsOfTheConclusion(t *testing.T) {
+	c := againstChanged(t, 10_000, func(t *results.Totals) {
+		t.Service.P90 *= 2
+		t.Service.P99 *= 2
+	})
+	var screen, sheet strings.Builder
+	if err := errors.Join(ComparisonSummary(&screen, c, Options{Height: 10}), Comparison(&sheet, "csv-table", c, Options{})); err != nil {
+		t.Fatal(err)
+	}
+	if text := screen.String(); !strings.Contains(text, "\n service p90 ") || strings.Contains(text, "service p99") {
+		t.Errorf("want only the service p90 in:\n%s", text)
+	}
+	if want := ",footnotes,service_p90_us,service_p99_us\n"; !strings.Contains(sheet.String(), want) {
+		t.Errorf("want %q in:\n%s", want, &sheet)
+	}
+}
