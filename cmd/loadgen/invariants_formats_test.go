@@ -172,7 +172,7 @@ func sameCells(line string, points ...string) question {
 			title := regexp.MustCompile(`^ ?` + strings.Replace(rowTitles[c.metric], "migration time|", "", 1) + `[a-z ]*( \((lower|higher) is better\)| by )`)
 			return !slices.ContainsFunc(charts, func(chart string) bool {
 				text := strings.Join(plainLines(chart), " ")
-				return c.metric != "during.max" && title.MatchString(text) && !strings.Contains(text, " "+c.text())
+				return c.metric != "during.max" && (c.metric != "skew.after" || points == nil) && title.MatchString(text) && !strings.Contains(text, " "+c.text())
 			})
 		})
 		return counts

@@ -68,7 +68,8 @@ var truths = []truth{
 		{line: runLine + sysB + " --vs " + sysA + " --runs 1 --arrival constant --format csv-runs",
 			want: "target_rate_ops_per_s=250 p50_us=2000|1000 verdict=VALID"},
 		{line: sweepLine + sysA + " " + sysB + " --vary value-size=50,100", loads: replicaReads,
-			want: "throughput_ops_per_s=1000|1000|500|500 change_ratio=||0.5|0.5 limited_by= verdict=VALID"},
+			want: "throughput_ops_per_s=1000|1000|500|500 change_ratio=||0.5|0.5 limited_by= verdict=VALID " +
+				"hit_share=1 errors_share=0 thread_skew_ratio= p99_delivery_us= p99_undisturbed_us="},
 		{line: searchLine + sysA + " " + sysB + " --slo p90<10ms",
 			want: "peak_ops_per_s=1000|500 capacity_ops_per_s=900..1010|450..505 gate_outcome=held"},
 		{line: searchLine + sysB + " --slo p90<10ms --searches 2 --hold 2s --nodes 2 --during migrate --migrate 2",
@@ -89,7 +90,7 @@ var truths = []truth{
 			want: "p50_us=20100|10100 throughput_ops_per_s=370..410|185..205"},
 		{line: sweepLine + "-c 2 --vary pipeline=1,4",
 			want: ofA + "name=reference setting=pipeline setting_value=1|4 second_setting= second_value= unit=ops_per_s " +
-				"throughput_ops_per_s=100|395 step_ratio=|4 verdict=VALID notices="},
+				"throughput_ops_per_s=100|395 step_ratio=|4 memory_bytes=60000 verdict=VALID notices="},
 		{line: searchLine + "-c 2 -P 8 --slo p90<25ms",
 			want: ofA + "name=reference slo=p90<25ms connections=2 pipeline=8 " +
 				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held"},
@@ -102,7 +103,7 @@ var truths = []truth{
 	}},
 	{"linear scaling, and a serial tenth", systems{sysA: {linear}, sysB: {serialTenth}}, []reading{
 		{line: coresLine + sysA + " " + sysB,
-			want:      "efficiency_ratio=|1|1|1||0.909|0.769|0.588 server_cpus=1|2|4|8|1|1.82|3.08|4.71 limited_by=",
+			want:      "efficiency_ratio=|1|1|1||0.909|0.769|0.588 server_cpus=1|2|4|8|1|1.82|3.08|4.71 limited_by= ops_per_cpu_s=200 cpu_per_op_us=5000 seeds=5",
 			concludes: "local:redis: throughput grows from cores 1 up to 8 (4.7"},
 		{line: fromTwoLine + fewKeys + sysA + " " + sysB, want: "efficiency_ratio=|1|1||0.846|0.647 stopped_by="},
 		{line: runLine + "--cores 4", loads: loads{"", "--rate 0 -c 8"},
@@ -185,7 +186,7 @@ var truths = []truth{
 		{line: runLine + "--format csv-nodes", loads: pipelined,
 			want: "slots=10923|2730|2731 keys=190..210|40..60|40..60 ops=1250..1420|270..400|270..400"},
 		{line: sweepLine + "--primary skew --vary pipeline=1,2 -c 4",
-			want: "metric=skew skew_ratio=1.9..2.1 value=1.9..2.1"},
+			want: "metric=skew skew_ratio=1.9..2.1 skew_after_ratio=1.9..2.1 value=1.9..2.1"},
 	}},
 	{"hot node of one system", systems{sysA: {limit(4000)}, sysB: {limit(4000), hotNode}}, []reading{
 		{line: runLine + "--vs " + sysB + " --runs 1 --event 'at=500ms kill node=2 for=600ms'", loads: openLoop, want: "downtime_s=0.58..0.65"},
@@ -204,7 +205,9 @@ var truths = []truth{
 			want: "moved_slots=1 moved_keys=1"},
 		{line: runLine + "--migrate 5 --pause-probes 5ms", loads: openLoop, // other slots pause only between two probes
 			want: "migration_s=0.01 pause_ms=2"},
-		{line: sweepLine + "--nodes 3 --vary rate=200,400 --arrival constant" + moveKey, want: "migration_s=0.4 p99_outside_us=1000 " + oneMove},
+		{line: sweepLine + "--nodes 3 --vary rate=200,400 --arrival constant" + moveKey,
+			want: "migration_s=0.4 p50_outside_us=1000 p99_outside_us=1000 pause_ms=390..420 p99_during_us= max_during_us=1000..410000 " +
+				"throughput_outside_ops_per_s=200|400 throughput_during_ops_per_s=200|400 " + oneMove},
 		{line: runLine + "--migrate 5 --strategy atomic", exit: exitUsage, says: "atomic"},
 		{line: runLine + "--keys 20" + moveKey, loads: openLoop, // one request in twenty waits for the slot
 			gates: "250ms < during.max < 410ms"},
@@ -263,7 +266,7 @@ var truths = []truth{
 			want:  "verdict=VALID|ERRORS",
 			gates: "0 < lost-writes < 2"},
 		{line: sweepLine + "--nodes 3 --keys 20 --vary ratio=0:1,1:1" + moveKey, loads: pipelined, exit: exitFailed,
-			want: "verdict=VALID|ERRORS"},
+			want: "verdict=VALID|ERRORS lost_writes=0|1"},
 	}},
 	{"duplicated key", systems{sysA: {duplicatedKey}}, []reading{
 		{line: runLine + moveKey, loads: openLoop, exit: exitFailed,
@@ -322,6 +325,8 @@ var truths = []truth{
 		{line: runLine + "--event 'at=500ms kill node=0 for=600ms'", loads: openLoop,
 			want:  "downtime_s=0.6..0.65 errors=60..100",
 			gates: "550ms < downtime < 700ms"},
+		{line: sweepLine + "--nodes 3 --vary rate=400,800 --event 'at=500ms kill node=0 for=600ms'", // a third of 0.6 s in 2 s
+			want: "downtime_s=0.58..0.65 errors_share=0.07..0.13"},
 	}},
 }
 

@@ -16,6 +16,7 @@
 //  2. Describe its name in docs/gates.md, and its [Metric.Column] in docs/reference/reports.md.
 //  3. Append figures.COLUMN to results/report/columns/runs.txt, and update the golden files:
 //     go test -short ./results/report ./cmd/loadgen -rewrite
+//  4. Add its column to a planted truth of run, versus, migrate and sweep in cmd/loadgen/truths_test.go.
 //
 // Gates then take it, comparisons test it, JSON has it, and it is the last column of CSV. It has a row in the
 // tables of a run, a comparison and migrate, and in that of a sweep if it differs between the points. The

@@ -45,7 +45,9 @@ func (r *Result) lacksMetric() bool {
 	return !r.HasErrors() && !r.has(func(p Point) bool { return p.lacking == nil })
 }
 
-func (p *Point) hasInterval() bool { return p.primary != nil && p.primary.Interval() != nil }
+func (p *Point) hasInterval() bool {
+	return p.primary != nil && p.primary.Interval() != nil && p.tooFew == ""
+}
 
 // speaks reports whether something can be concluded about the server from a point.
 func (p *Point) speaks() bool { return p.doubt == "" && p.hasInterval() }
@@ -194,6 +196,9 @@ func (r *Result) limits(c *Curve) (text string) {
 	}
 	if points := c.where(func(p *Point) bool { return p.lacking != nil }); len(points) > 0 {
 		text += fmt.Sprintf(" At %s, %v.", r.Varied[0].at(valuesText(points)), points[0].lacking)
+	}
+	for _, p := range c.where(func(p *Point) bool { return p.tooFew != "" }) {
+		text += fmt.Sprintf(" At %s, %s.", r.Varied[0].at(p.Value), p.tooFew)
 	}
 	return text
 }

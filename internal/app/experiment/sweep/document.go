@@ -33,10 +33,13 @@ func (r *Result) Document() *human.Document {
 		doc.Sections = append(doc.Sections, r.section(&r.Curves[i]))
 	}
 	var others []human.Chart
-	for _, metric := range r.tabled() {
+	for _, metric := range r.usual() {
 		if metric != r.Metric && slices.Contains([]string{throughput, p99, outsideP99, migration, skew}, metric) {
 			others = append(others, r.chart(metric))
 		}
+	}
+	for _, metric := range lists.Where(r.others(), isOccasional) {
+		others = append(others, r.chart(metric))
 	}
 	doc.Sections = append(doc.Sections, r.sheet(),
 		human.Section{Only: human.OffTerminal, Title: "Other metrics", Charts: others},

@@ -17,7 +17,7 @@ import (
 func (r *Result) overview() human.Section {
 	table := r.byMetric
 	fitsSideBySide := !r.hasFigure(migration) && (len(r.Curves) <= 2 || !r.hasFigure(skew)) // on a screen of 80 columns
-	if len(r.journal.Systems) > 1 && fitsSideBySide {
+	if len(r.journal.Systems) > 1 && fitsSideBySide && !slices.ContainsFunc(r.others(), isOccasional) {
 		table = r.bySystem
 	}
 	var marks footnotes
@@ -35,10 +35,14 @@ func (r *Result) overview() human.Section {
 	if r.hasFigure(skew) && (r.scales() || len(r.journal.Systems) > 1) {
 		notes = append(notes, "skew: requests of the busiest node, over the mean")
 	}
+	hasSkew := r.hasFigure(skew) || r.hasFigure(threadSkew)
+	if seeds := slices.Max(lists.Map(r.points(), func(p Point) int { return p.Seeds })); hasSkew && seeds > 1 {
+		notes = append(notes, fmt.Sprintf("the skew is averaged over %d seeds, so a single run may show another", seeds))
+	}
 	if r.scales() && r.Varied[0].Values[0] == "1" && r.smtNote() != "" {
 		notes = append(notes, r.smtNote())
 	}
-	if r.has(func(p Point) bool { return p.sample != nil && assess.MigrationSetsThroughput(p.sample) }) {
+	if r.has(isSlowedByMigration) {
 		notes = append(notes, "throughput: of the whole run, which includes the migration")
 	}
 	if most := slices.Max(lists.Map(r.points(), func(p Point) int { return p.MedianOfMoves })); most > 1 {
@@ -72,18 +76,6 @@ func (r *Result) conditions() (lines []human.Line) {
 	return lines
 }
 
-// tabled returns the metrics of the table: those of a comparison, the four main ones first.
-func (r *Result) tabled() []string {
-	metrics := []string{throughput, p99, migration, skew, threadSkew, dataRate, redirects, pause, duringP99, lostWrites}
-	if r.hasFigure(migration) && r.hasFigure(outsideP99) {
-		metrics[1] = outsideP99
-	}
-	if !slices.Contains(metrics, r.Metric) {
-		metrics = slices.Insert(metrics, 0, r.Metric)
-	}
-	return slices.DeleteFunc(metrics, func(metric string) bool { return metric != duringP99 && metric != r.Metric && !r.hasFigure(metric) })
-}
-
 // sheet returns the table as CSV, with a row for each point.
 func (r *Result) sheet() human.Section {
 	points := r.points()
@@ -94,10 +86,13 @@ func (r *Result) sheet() human.Section {
 			sheet[i].Name = p.curve.Name + ", " + sheet[i].Name
 		}
 	}
-	for _, metric := range r.tabled() {
+	others := r.others()
+	for _, metric := range append(r.usual(), others...) {
 		for i, p := range points {
 			if f, doubt := p.inCell(metric, metric == r.Metric); f.Known {
-				sheet.Put(i, tables.FigureField(f), strings.Fields(doubt)...)
+				field := tables.FigureField(f)
+				field.Added = slices.Contains(others, metric)
+				sheet.Put(i, field, strings.Fields(doubt)...)
 			}
 			if metric == r.Metric && r.scales() {
 				sheet.Put(i, human.Field{Name: "efficiency_ratio", Value: p.Efficiency.number()}, strings.Fields(p.doubt)...)
@@ -112,7 +107,7 @@ func (r *Result) sheet() human.Section {
 
 // byMetric returns a row for each point. The point has one column, so that each part of a folded table makes sense.
 func (r *Result) byMetric(marks *footnotes) *human.Table {
-	metrics := r.tabled()
+	metrics := append(r.usual(), r.others()...)
 	heads := []string{r.label("system", lists.Map(r.Varied, func(s Setting) string { return s.Name })...)}
 	for _, metric := range metrics {
 		if heads = append(heads, r.titleOf(metric)); metric == r.Metric {
@@ -140,8 +135,6 @@ func (r *Result) label(system string, values ...string) string {
 	}
 	return text
 }
-
-func (r *Result) titleOf(metric string) string { return assess.Named(metric).RowTitle(r.Rounds > 1) }
 
 // bySystem returns a row for each value of the first setting, and for each curve its primary metric,
 // a ratio and the skew.

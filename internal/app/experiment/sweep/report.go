@@ -74,16 +74,26 @@ func (r *Result) csvRow(p Point) []human.Field {
 		row.Fields = append(row.Fields, p.estimate(m.Name).fields(m.Name)...)
 	}
 	row.Fields = slices.Concat(row.Fields, p.Step.fields("step"), p.Efficiency.fields("efficiency"), p.Against.fields("against"))
-	return row.With("bounds", tables.BoundsOf(row.Fields)).With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
+	var others []human.Field
+	for _, m := range allMetrics() {
+		if !slices.Contains([]string{throughput, p50, p99, skew}, m.Name) {
+			others = append(others, human.Field{Name: m.Column(), Value: numberCell(p.estimate(m.Name).number()), Bound: p.figure(m.Name).Bound()})
+		}
+	}
+	row = row.With("bounds", tables.BoundsOf(slices.Concat(row.Fields, others))).
+		With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
 		With("slot_skew", numberCell(p.estimate(skew).number())).With("ceiling", numberCell(p.Ceiling)).
-		With("ceiling_efficiency", numberCell(p.CeilingEfficiency)).With("stopped_by", p.curve.StoppedBy).Fields
+		With("ceiling_efficiency", numberCell(p.CeilingEfficiency)).With("stopped_by", p.curve.StoppedBy)
+	return append(row.Fields, others...)
 }
 
 // summaryColumns holds the columns of csv-summary. Only append.
 const summaryColumns = `time target product version name workload setting setting_value second_setting second_value throughput_ops_per_s
 	throughput_low_ops_per_s throughput_high_ops_per_s p50_us p99_us p99_low_us p99_high_us metric unit value step_ratio change_ratio limited_by
 	verdict notices skew_ratio bounds connections migration_s p99_outside_us efficiency_ratio server_cpus migration_median_of
-	migration_bytes_per_s redirects_moved redirects_ask redirects_tryagain ceiling_ops_per_s ceiling_efficiency_ratio stopped_by`
+	migration_bytes_per_s redirects_moved redirects_ask redirects_tryagain ceiling_ops_per_s ceiling_efficiency_ratio stopped_by
+	seeds errors_share hit_share cpu_per_op_us memory_bytes pause_ms p50_outside_us p99_during_us max_during_us downtime_s lost_writes
+	throughput_outside_ops_per_s throughput_during_ops_per_s skew_after_ratio thread_skew_ratio ops_per_cpu_s p99_delivery_us p99_undisturbed_us`
 
 // summaryRow returns the row of a point in csv-summary.
 func (r *Result) summaryRow(p *Point) []human.Field {
@@ -95,11 +105,12 @@ func (r *Result) summaryRow(p *Point) []human.Field {
 		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("limited_by", p.LimitedBy).With("verdict", p.Verdict).
 		With("step_ratio", p.Step.number()).With("change_ratio", p.Against.number()).With("efficiency_ratio", p.Efficiency.number()).
 		With("connections", tables.If(p.Connections > 0, p.Connections)).With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
-		With("ceiling_ops_per_s", p.Ceiling).With("ceiling_efficiency_ratio", p.CeilingEfficiency).With("stopped_by", p.curve.StoppedBy)
+		With("ceiling_ops_per_s", p.Ceiling).With("ceiling_efficiency_ratio", p.CeilingEfficiency).With("stopped_by", p.curve.StoppedBy).
+		With("seeds", tables.If(p.Seeds > 0, p.Seeds)).With("errors_share", p.estimate(errorShare).number())
 	if len(r.Varied) > 1 {
 		row = row.With("second_setting", r.Varied[1].Name).With("second_value", p.curve.Second)
 	}
-	row = tables.WithFigures(tables.WithNotices(row, r.allNotices()), p.figure, p.figure(outsideP99).Known)
+	row = tables.WithFigures(tables.WithNotices(row, r.allNotices()), p.figure, migrated(*p))
 	primary := human.Field{Name: "value", Value: p.estimate(r.Metric).number(), Bound: p.figure(r.Metric).Bound()}
 	return tables.Select(summaryColumns, append(row.Fields, primary))
 }

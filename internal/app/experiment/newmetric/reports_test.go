@@ -1,0 +1,90 @@
+package newmetric_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/experiment/migrate"
+	"slotbench/internal/app/experiment/sweep"
+	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
+	"slotbench/results"
+	"slotbench/results/assess"
+	"slotbench/results/compare"
+	"slotbench/results/report"
+	"slotbench/results/tables"
+)
+
+const testdata = "../../../../cmd/loadgen/testdata/"
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// newRun returns a run whose new metric has a value.
+func newRun(value int64) *results.Record {
+	rec := &results.Record{
+		Schema: results.Schema, Name: "mixed", Started: time.Unix(value, 0),
+		Totals:     results.Totals{Requests: value, Succeeded: value, Seconds: 1, OpsPerSec: 500},
+		Migrations: []results.Migration{{Slots: 1, Seconds: 1}},
+	}
+	assess.Fill(rec)
+	return rec
+}
+
+// stored returns the report of an experiment in testdata, with new runs in some of its folders.
+func stored(t *testing.T, reader experiment.Reader, path string, runs ...string) output.Report {
+	dir := t.TempDir()
+	check(t, os.CopyFS(dir, os.DirFS(testdata+path)))
+	for i, run := range runs {
+		text, err := results.Marshal(newRun(int64(737 + i)))
+		check(t, errors.Join(err, os.WriteFile(filepath.Join(dir, run, results.RunFile), text, 0o644)))
+	}
+	found, err := reader.Read(dir)
+	check(t, err)
+	return found.Output()
+}
+
+func TestEveryReportHasIt(t *testing.T) {
+	sides := []compare.Side{{Name: "a", Runs: []compare.Run{{Path: "a", Record: newRun(737)}}}, {Name: "b", Runs: []compare.Run{{Path: "b", Record: newRun(738)}}}}
+	compared, err := compare.Compare(sides, compare.Options{})
+	check(t, err)
+	for name, r := range map[string]output.Report{
+		"run":        report.RunOutput(newRun(737)),
+		"comparison": report.ComparisonOutput(compared, sides, ""),
+		"migrate":    stored(t, migrate.Reader, "stored/migrate", "move"),
+		"sweep":      stored(t, sweep.Reader, "releases/afbaf0d/sweep", "round01-point001", "round01-point002"),
+	} {
+		for _, format := range output.WithTables(tables.SheetName) {
+			want := `(?s)novelty of the run.*\b737\b`
+			switch {
+			case format == output.JSON, format == output.CSV && name == "comparison": // that has a line for each metric
+				want = `novelty[^}]*\b737\b`
+			case strings.HasPrefix(format, output.CSV):
+				want = `^.*novelty_count\n.*,737\n`
+			}
+			var out strings.Builder
+			check(t, r.Write(&out, format, human.Style{}))
+			if !regexp.MustCompile(want).MatchString(out.String()) {
+				t.Errorf("%s as %s does not match %s:\n%.2000s", name, format, want, &out)
+			}
+		}
+	}
+}
+
+func TestGatesTakeIt(t *testing.T) {
+	gates, err := compare.ParseGates([]string{"novelty > 700", "novelty > 800"})
+	check(t, err)
+	if got := compare.JudgeRun(gates, newRun(737)); got[0].Outcome != compare.Held || got[1].Outcome != compare.Broken {
+		t.Errorf("want only the first of %+v passed", got)
+	}
+}
