@@ -237,7 +237,7 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 		}
 	}
 	if shape.Logged && len(s.Heavy.ByOps) > 0 {
-		shape.HottestShare = report.Share(s.Heavy.ByOps[0].Ops, s.Ops)
+		shape.HottestShare = report.Share(s.Heavy.ByOps[0].Ops, s.KeyOps())
 	}
 	if o.server != nil {
 		shape.Model = rdb.NewEstimator(*o.server, s.Recipe().Cluster)

@@ -18,8 +18,6 @@ const (
 	maxPipelineBytes = 1 << 20
 	maxAtomicLines   = 1 << 15 // a driver counts the replies to a request in 16 bits
 	maxAtomicBytes   = 64 << 20
-
-	maxOpenTransactions = 1 << 16
 )
 
 // line is one command of a MONITOR log.
@@ -64,7 +62,8 @@ type monitorLog struct {
 	bad   func(*input, fault) error // counts a bad line; its error ends the log
 	more  func() (*input, error)    // returns the log that continues this one, or io.EOF
 	rules map[*keyspec.Command]*rule
-	open  map[string]bool // the clients between MULTI and EXEC
+
+	transactions traffic.Transactions
 
 	pipeline
 	ahead *traffic.Record // the first line of the next pipeline; nil at the end
@@ -74,7 +73,7 @@ type monitorLog struct {
 func newMonitorLog(in *input, bad func(*input, fault) error) *monitorLog {
 	return &monitorLog{
 		input: in, bad: bad, more: func() (*input, error) { return nil, io.EOF },
-		rules: map[*keyspec.Command]*rule{}, open: map[string]bool{},
+		rules: map[*keyspec.Command]*rule{},
 	}
 }
 
@@ -122,7 +121,7 @@ func (m *monitorLog) readPipeline(most int) {
 			return
 		}
 		same := bytes.Equal(m.ahead.Command.Client, m.client)
-		atomic := m.ahead.Command.Script() || (same && m.open[string(m.client)])
+		atomic := m.ahead.Command.Script() || (same && m.transactions.Open(m.client))
 		room := len(m.lines) < most && len(m.bytes) < maxPipelineBytes
 		if !atomic && !(same && room && traffic.Pipelined(m.ahead.Nanos-nanos, size)) {
 			return
@@ -156,14 +155,8 @@ func (m *monitorLog) addLine() (err error) {
 	l.args = m.args[len(m.args)-len(from.Args):]
 	copy(l.args[0], l.name)
 
-	// MONITOR shows MULTI when it arrives, and the other commands when EXEC runs them.
-	l.queued = m.open[string(m.client)]
-	switch {
-	case l.role == roleMulti && len(m.open) < maxOpenTransactions:
-		m.open[string(m.client)] = true
-	case l.role == roleExec:
-		delete(m.open, string(m.client))
-	}
+	l.queued = m.transactions.Open(m.client)
+	m.transactions.Follow(m.client, c)
 	m.lines = append(m.lines, l)
 	return nil
 }

@@ -86,7 +86,7 @@ func (n *Note) ContinuesLog() bool {
 }
 
 // applyLogged executes a command of an append-only file on the keys in memory.
-// With asTraffic, it also counts it as an operation on each of its keys.
+// With asTraffic, it also counts it as a request, or as a part of one.
 func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64, asTraffic bool) {
 	spec := keyspec.Find(args)
 	if spec == nil {
@@ -103,13 +103,13 @@ func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64
 			return
 		}
 	}
-	if asTraffic && w.o.wantsDB(keys.DB()) {
-		for _, k := range w.found {
-			op := operation{key: args[k.Arg], times: 1, write: k.Effect.Has(keyspec.Writes), kind: k.Kind}
-			if w.wantsOperation(&op) {
-				w.addAccess(&op, false)
-			}
+	if asTraffic {
+		if w.o.wantsDB(keys.DB()) {
+			w.noteKeys(spec, args, keys.DB(), 1)
 		}
+		w.block.endCommand(nil, spec)
+		w.log.follow(&w.block)
+		w.countBlock()
 	}
 	keys.Do(spec, &aof.Command{Args: args, Lengths: lengths})
 }

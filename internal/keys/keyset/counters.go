@@ -27,6 +27,8 @@ type Counters struct {
 	Writes    uint64 `json:"writes,omitempty"`
 	Distinct  uint64 `json:"logged_keys,omitempty"`
 	Untracked bool   `json:"keys_are_floors,omitempty"`
+	// LoggedRequests is the number of requests that name a slot.
+	LoggedRequests uint64 `json:"logged_requests,omitempty"`
 	// UnsureKeys counts the keys in Distinct that may not exist any more,
 	// because the effect of some command on them is unknown.
 	// UnknownCommands counts logged commands whose keys are unknown.
@@ -58,6 +60,7 @@ func (c *Counters) add(o *Counters) {
 	c.QuotedLines += o.QuotedLines
 	c.BadLines += o.BadLines
 	c.LoggedOps += o.LoggedOps
+	c.LoggedRequests += o.LoggedRequests
 	c.Writes += o.Writes
 	c.Distinct += o.Distinct
 	c.Untracked = c.Untracked || o.Untracked

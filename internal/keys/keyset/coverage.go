@@ -30,7 +30,7 @@ func (s *Summary) Coverage() notice.List {
 		keys = nil
 	}
 	onlySaves := !slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format != AOF && in.Format != RDB })
-	if s.LoggedOps > 0 && !watched && !onlySaves {
+	if s.LoggedRequests > 0 && !watched && !onlySaves {
 		notices = append(notices, RequestCoverage(s.Bins.BySlot(Ops, slot.DefaultCount), keys)...)
 	}
 	return notices

@@ -88,7 +88,7 @@ func (w *worker) wantsOperation(op *operation) bool {
 		return true
 	}
 	picked, known := w.o.Filter.picks(&Key{Text: op.key, Kind: op.kind, HasKind: op.kind != rdb.None})
-	if !known && w.log.changes == nil {
+	if !known && w.log.changes == nil && !op.channel {
 		w.sums.Unjudged++
 	}
 	return picked

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/redis/slot"
 )
@@ -14,17 +13,22 @@ import (
 // heavyKeys is the number of keys in a ranking of the heaviest ones.
 const heavyKeys = 256
 
-// loggedCounters is the number of distinct keys from logs that each reading goroutine can
-// count.
-const loggedCounters = 1 << 16
-
 // HeavyKey is a key with its bytes and operations.
 type HeavyKey struct {
 	ID         sketch.ID
 	Tag        sketch.ID // the id of its hash tag; 0 if it has none
 	Text       string
 	Unnamed    bool // the key comes from a part (a file with sums) that omits the key's name
+	Channel    bool // it is no key, but the channel of SPUBLISH
 	Bytes, Ops uint64
+}
+
+// Noun returns "key" or "channel".
+func (k *HeavyKey) Noun() string {
+	if k.Channel {
+		return "channel"
+	}
+	return "key"
 }
 
 // keyID returns the id of a key.
@@ -44,20 +48,21 @@ func newHeavyKey(text string, bytes, ops uint64) HeavyKey {
 // is listed twice.
 type Heavy struct {
 	ByBytes, ByOps []HeavyKey // ByOps includes the keys of logs
+	byRequests     []HeavyKey // like ByOps, but a key of a log has only its shares of requests
 	unlogged       []HeavyKey // the keys in ByOps that are not from logs
 	// OpsError is the most by which a key's operations may be
 	// undercounted. It is 0 except for logs with very many keys.
 	OpsError uint64
 }
 
-// By returns the heaviest keys by a measure. For the measure Keys it returns
-// none, since each key has the weight 1.
+// By returns the keys that add the most to their slots by a measure. For the measure Keys
+// it returns none, since each key has the weight 1.
 func (h *Heavy) By(m Measure) []HeavyKey {
 	switch m {
 	case Bytes:
 		return h.ByBytes
 	case Ops:
-		return h.ByOps
+		return h.byRequests
 	}
 	return nil
 }
@@ -126,80 +131,16 @@ func (w *weights) add(e *Key) {
 	}
 }
 
-func (w *weights) addLogged(key []byte, times uint64) {
-	if len(key) > MaxTagBytes {
-		w.longOps += times
-		return
-	}
-	if w.logged == nil {
-		w.logged = sketch.NewFrequent(loggedCounters)
-	}
-	w.logged.Add(key, [sketch.Measures]uint64{times})
-}
-
-// Logged counts the operations on each key that occurs in logs.
-type Logged struct {
-	named   *sketch.Named           // nil if there are no logs
-	tags    map[sketch.ID]sketch.ID // the hash tags of the heaviest keys whose names are unknown
-	LongOps uint64                  // operations on keys longer than MaxTagBytes, which are not counted separately
-}
-
-func (l *Logged) join(w *weights) {
-	l.LongOps = lists.AddUp(l.LongOps, w.longOps)
-	if w.logged != nil {
-		l.counters().Merge(w.logged, keyID)
-	}
-}
-
-// counters returns the counters of all reading goroutines together. It creates
-// them on first use, with room for the keys of two goroutines.
-func (l *Logged) counters() *sketch.Named {
-	if l.named == nil {
-		l.named, l.tags = sketch.NewNamed(2*loggedCounters), map[sketch.ID]sketch.ID{}
-	}
-	return l.named
-}
-
-// Error returns the most by which a key's operations may be undercounted.
-func (l *Logged) Error() uint64 {
-	if l.named == nil {
-		return 0
-	}
-	return l.named.Error()
-}
-
-// Repeats returns what Summary.OpSquares lacks, since it counts each logged operation as a key of its own.
-func (l *Logged) Repeats() (squares float64) {
-	if l.named == nil {
-		return 0
-	}
-	for _, it := range l.named.Top(l.named.Len()) {
-		squares += float64(it.Sums[0]) * (float64(it.Sums[0]) - 1)
-	}
-	return squares
-}
-
-// Top returns the k keys with the most operations.
-func (l *Logged) Top(k int) []HeavyKey {
-	if l.named == nil {
-		return nil
-	}
-	var top []HeavyKey
-	for _, it := range l.named.Top(k) {
-		if it.Known {
-			top = append(top, newHeavyKey(it.Text, 0, it.Sums[0]))
-		} else {
-			top = append(top, HeavyKey{ID: it.ID, Tag: l.tags[it.ID], Unnamed: true, Ops: it.Sums[0]})
-		}
-	}
-	return top
-}
-
 // finish ranks the keys of all workers together with the keys from logs.
 func (h *Heavy) finish(l *Logged) {
 	h.ByBytes = sortHeavy(h.ByBytes, Bytes)
 	h.unlogged = sortHeavy(h.unlogged, Ops)
-	h.ByOps = sortHeavy(slices.Concat(h.unlogged, l.Top(heavyKeys)), Ops)
+	logged := l.all()
+	rank := func(load func(sketch.NamedItem) uint64) []HeavyKey {
+		return sortHeavy(slices.Concat(h.unlogged, l.heaviest(logged, heavyKeys, load)), Ops)
+	}
+	h.ByOps = rank(keyOpsOf)
+	h.byRequests = rank(func(k sketch.NamedItem) uint64 { return nearest(requestsOf(k)) })
 	h.OpsError = l.Error()
 }
 

@@ -166,8 +166,7 @@ func dropReplicas(logs []*outline) (notices notice.List) {
 				notices.Addf(Duplicate, "%s is left out: %s.", log.name, why)
 			} else {
 				log.use.primary = log.writer
-				notices.Addf(Overlap, "The writes in %s are left out: %s. "+
-					"Its reads count as if the primary had served them: for the load of the primaries, leave it out.", log.name, why)
+				notices.Addf(Duplicate, "The writes in %s are left out: %s. Its reads count for their shard.", log.name, why)
 			}
 			break
 		}
@@ -232,7 +231,7 @@ func doubtSlots(logs []*outline) (notices notice.List) {
 		switch {
 		case twin >= 0:
 			notices.Addf(Overlap, "%s has requests for the same slots as %s at the same time, and both count. "+
-				"If one is the log of a replica or of another cluster, leave it out.", log.name, logs[twin].name)
+				"That is right for the reads of a replica, but not for its writes, nor for another cluster.", log.name, logs[twin].name)
 		case log.writer != "" && log.reads == 0 && !log.hasReplica && len(log.slots) >= leastUsedSlots && slices.ContainsFunc(shards, hasReads):
 			notices.Addf(MissingRequests, "%s has only the writes of one client, as the log of a replica does. "+
 				"If it is one, the reads of its shard are missing: give the log of the primary.", log.name)

@@ -45,6 +45,7 @@ var (
 	MonitorCut          = notice.Define("monitor_ended_early", notice.Warning, MetricOps)
 	OpsFromLFU          = notice.Define("ops_from_lfu", notice.Warning, MetricOps)
 	OpsAreTotals        = notice.Define("ops_are_totals", notice.Warning, MetricOps)
+	OpsByKey            = notice.Define("ops_count_each_key", notice.Warning, MetricOps)
 	OpsOnly             = notice.Define("ops_only", notice.Note, MetricKeys)
 )
 

@@ -27,6 +27,7 @@ type input struct {
 	csv       *columns
 	line      func(*worker, []byte) error // reads a line if lines are not plain keys; nil for plain keys
 	stop      atomic.Bool                 // set if a worker has failed, so that the others stop too
+	turns     *turns                      // of the workers that read a log
 
 	// The following fields are for inputs that one goroutine reads from
 	// beginning to end. If the file is mapped into memory, in.data is set;

@@ -2,12 +2,9 @@ package keyset
 
 import (
 	"hash/maphash"
-	"sync"
 	"sync/atomic"
 
-	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
-	"slotbench/internal/redis/slot"
 )
 
 // MaxTracked is the largest number of different keys that are counted in a log
@@ -21,14 +18,16 @@ const MaxTracked = 5 << 20
 // million.
 type oplog struct {
 	seed    maphash.Seed
-	tracked atomic.Int64
-	sized   atomic.Bool // the log contains sizes
-	opsOnly bool        // another input lists the keys, so the log records none
-	shards  [oplogShards]oplogShard
+	tracked int
+	sized   atomic.Bool             // the log contains sizes
+	opsOnly bool                    // another input lists the keys, so the log records none
+	shards  [oplogShards]oplogShard // they grow one by one, which limits the peak of memory
 
 	// changes is set for a log that contains every change, such as an append-only
-	// file. The other fields are then not used.
+	// file. The fields above are then not used.
 	changes *changeLog
+
+	requests divider
 }
 
 const (
@@ -37,7 +36,6 @@ const (
 )
 
 type oplogShard struct {
-	mu      sync.Mutex
 	entries []tracked // a hash table with open addressing; an entry is free if its hash is 0
 	used    int       // the number of entries in use, including those of deleted keys
 }
@@ -56,20 +54,9 @@ const (
 	maxTrackedBytes  = presentBit - 1
 )
 
-// operation is an access to a key, with all that the log contains about the
-// access.
-type operation struct {
-	key      []byte
-	db       int
-	times    uint64 // the number of operations; 0: the operation is counted elsewhere, and only the key is recorded
-	write    bool
-	remove   bool
-	replaces bool // bytes is the new size of the value; if not set, bytes is added to the size
-	bytes    uint64
-	kind     rdb.Kind // the new type; None: unchanged
+func newOplog() *oplog {
+	return &oplog{seed: maphash.MakeSeed(), requests: divider{queued: map[string][]operation{}}}
 }
-
-func newOplog() *oplog { return &oplog{seed: maphash.MakeSeed()} }
 
 // hashOf returns the hash of a key. It is never 0.
 func (l *oplog) hashOf(key []byte, db int) uint64 {
@@ -78,22 +65,20 @@ func (l *oplog) hashOf(key []byte, db int) uint64 {
 
 // record stores an operation. It reports whether this is the first operation on
 // its key.
-func (l *oplog) record(op *operation, crc uint16) (first bool) {
-	if l.opsOnly {
+func (l *oplog) record(op *operation) (first bool) {
+	if l.opsOnly || l.changes != nil {
 		return false
 	}
 	hash := l.hashOf(op.key, op.db)
 	shard := &l.shards[hash>>(64-oplogShardBits)]
-	shard.mu.Lock()
-	defer shard.mu.Unlock()
 	entry := shard.find(hash)
 	if entry == nil || entry.hash == 0 {
-		if op.remove || l.tracked.Load() >= MaxTracked {
+		if op.remove || l.tracked >= MaxTracked {
 			return false
 		}
-		l.tracked.Add(1)
+		l.tracked++
 		entry = shard.insert(hash)
-		entry.state = uint64(crc) << crcShift
+		entry.state = uint64(op.crc) << crcShift
 		first = true
 	}
 	if op.remove {
@@ -143,14 +128,15 @@ func (s *oplogShard) insert(hash uint64) *tracked {
 	return entry
 }
 
-// count adds the keys that still exist at the end of the log.
+// count adds the last requests, and the keys that still exist at the end of the log.
 func (l *oplog) count(w *worker, first *Note) {
+	l.requests.finish(w)
 	if l.changes != nil {
 		l.changes.count(w, first)
 		return
 	}
 	hasBytes := l.sized.Load()
-	w.sums.Untracked = w.sums.Untracked || l.tracked.Load() >= MaxTracked
+	w.sums.Untracked = w.sums.Untracked || l.tracked >= MaxTracked
 	for i := range l.shards {
 		for _, t := range l.shards[i].entries {
 			if t.hash == 0 || t.state&presentBit == 0 {
@@ -169,58 +155,4 @@ func (l *oplog) count(w *worker, first *Note) {
 			}
 		}
 	}
-}
-
-// addOperation adds an access to a key, unless the filter excludes the key.
-func (w *worker) addOperation(op *operation) {
-	if w.wantsOperation(op) {
-		w.addAccess(op, w.log.record(op, slot.CRC16(slot.Hashed(op.key))))
-	}
-}
-
-// addAccess adds the operations on a key. If first is set, it also adds the key
-// itself.
-func (w *worker) addAccess(op *operation, first bool) {
-	tag, tagged := slot.Tag(op.key)
-	crc := slot.CRC16(slot.Hashed(op.key))
-	if first || op.times > 0 {
-		w.visitOperation(op, first)
-	}
-	if op.times > 0 {
-		w.weights.addLogged(op.key, op.times)
-		w.threads.AddRequests(op.key, op.times)
-		w.ownBins().Ops[crc] += op.times
-		w.sums.HasOps = true
-		w.sums.opSquares.add(squares{low: op.times}) // for the statistics, each operation counts as independent of the others
-		w.sums.LoggedOps += op.times
-		if w.o.SplitOps && w.micros > 0 {
-			w.timeline.add(w.micros, crc, op.times)
-		}
-	}
-	if op.write {
-		w.sums.Writes += op.times
-	}
-	if tagged {
-		keys, bytes := uint64(0), uint64(0)
-		if first {
-			keys, bytes = 1, op.bytes
-		}
-		w.addTag(crc, tag, keys, bytes, op.times)
-	}
-}
-
-// addCommand adds the keys of a command. The argument times says how often
-// the command was executed. addCommand reports whether the command is known.
-func (w *worker) addCommand(args [][]byte, db int, times uint64) bool {
-	c := keyspec.Find(args)
-	if c == nil {
-		return len(args) == 1
-	}
-	w.found, _ = c.Keys(w.found[:0], args) // if the command is invalid, this still returns the keys that can be found
-	for _, k := range w.found {
-		w.addOperation(&operation{
-			key: args[k.Arg], db: db, times: times, kind: k.Kind, write: k.Effect.Has(keyspec.Writes), remove: k.Effect.Has(keyspec.Removes),
-		})
-	}
-	return true
 }

@@ -10,11 +10,11 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// opsBySlot counts operations for the largest number of slots, from which the
+// opsBySlot counts RequestParts for the largest number of slots, from which the
 // counts for every other number follow.
-type opsBySlot [slot.MaxCount]uint32
+type opsBySlot [slot.MaxCount]uint64
 
-// maxStretches limits the stretches of time in a timeline, and so its memory: 4 MB.
+// maxStretches limits the stretches of time in a timeline, and so its memory: 8 MB.
 const maxStretches = 32
 
 // timeline counts the operations of one log by stretch of time and by slot. The
@@ -25,9 +25,9 @@ type timeline struct {
 	stretches map[int64]*opsBySlot // by their start, in stretches since 1970
 }
 
-// add counts operations at a time.
-func (t *timeline) add(micros int64, crc uint16, times uint64) {
-	t.stretch(micros >> t.shift)[slot.MaxCount.FromCRC(crc)] += uint32(times)
+// add counts parts of requests at a time.
+func (t *timeline) add(micros int64, crc uint16, parts uint64) {
+	t.stretch(micros >> t.shift)[slot.MaxCount.FromCRC(crc)] += parts
 	t.limit()
 }
 
@@ -92,7 +92,7 @@ func (s *Summary) addThirds(workers []*worker) {
 	}
 	starts := slices.Sorted(maps.Keys(log.stretches))
 	sizes := lists.Map(starts, func(start int64) float64 {
-		return lists.SumOf(log.stretches[start][:], func(n uint32) float64 { return float64(n) })
+		return float64(lists.Sum(log.stretches[start][:]))
 	})
 	total := lists.Sum(sizes)
 	var shares [3]float64
@@ -106,11 +106,11 @@ func (s *Summary) addThirds(workers []*worker) {
 		return
 	}
 	if s.thirds == nil {
-		s.thirds = new([3][slot.MaxCount]uint64)
+		s.thirds = new([3][slot.MaxCount]float64)
 	}
 	for i, start := range starts {
 		for at, n := range log.stretches[start] {
-			s.thirds[thirds[i]][at] += uint64(n)
+			s.thirds[thirds[i]][at] += float64(n) / RequestParts
 		}
 	}
 }
@@ -120,7 +120,7 @@ func (s *Summary) addThirds(workers []*worker) {
 // one key stays in one part. So are the requests of Options.CountFor. All other operations
 // are divided at random, with a fixed seed. byTime reports whether there were none.
 func (s *Summary) OpsInThirds(n slot.Count) (thirds [3][]float64, byTime bool) {
-	rest := s.Bins.BySlot(Ops, n)
+	rest := lists.Map(s.Bins.BySlot(Ops, n), func(ops uint64) float64 { return float64(ops) })
 	for i := range thirds {
 		thirds[i] = make([]float64, n)
 		if s.thirds == nil {
@@ -128,20 +128,23 @@ func (s *Summary) OpsInThirds(n slot.Count) (thirds [3][]float64, byTime bool) {
 		}
 		for crc, ops := range &s.thirds[i] {
 			at := n.FromCRC(uint16(crc))
-			thirds[i][at] += float64(ops)
+			thirds[i][at] += ops
 			rest[at] -= ops
 		}
 	}
+	if nearest(lists.Sum(rest)) == 0 { // the bins differ from the thirds by their rounding
+		return thirds, true
+	}
 	random := rand.New(rand.NewPCG(1, 1))
 	for at, ops := range rest {
-		left := float64(ops)
+		left := float64(nearest(ops))
 		for i := range thirds {
 			part := binomial(random, left, 1/float64(len(thirds)-i))
 			thirds[i][at] += part
 			left -= part
 		}
 	}
-	return thirds, lists.Sum(rest) == 0
+	return thirds, false
 }
 
 // binomial returns the number of successes in n trials of probability p. For many

@@ -178,6 +178,13 @@ func (s *Summary) addSums(p *partSums, partIDs *sketch.PartIDs) error {
 	if rank != s.Tags.rank && p.Tags.Error > 0 && len(notes) > 0 {
 		notes[0].Notices.Addf(TagsRankedOtherwise, "a summary file keeps only its hash tags with the most %s, so tags with many %s may be missing: make it again with --by %[2]s", rank, s.Tags.rank)
 	}
+	if p.LoggedRequests == 0 && p.LoggedOps > 0 {
+		p.LoggedRequests = p.LoggedOps
+		if log := lists.Find(notes, func(n *Note) bool { return n.Format == Monitor }); log != nil {
+			log.Notices.Addf(OpsByKey, "its summary file is from a release that counted a request once for each key, "+
+				"so slots with scripts, transactions or multi-key commands look too busy: make it again")
+		}
+	}
 	p.Tags.Sums = reorder(reorder(p.Tags.Sums, rank), s.Tags.rank)
 	if err := p.Tags.AddTo(s.Tags.named, partIDs); err != nil {
 		return err

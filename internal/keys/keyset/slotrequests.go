@@ -100,7 +100,7 @@ func readCounters(ctx context.Context, cluster inspect.Cluster) (*slotCounters, 
 
 // addRequests adds the requests between each reading and the next as a third of the operations.
 func (s *Summary) addRequests(readings [4]*slotCounters, length time.Duration) error {
-	thirds := new([3][slot.MaxCount]uint64)
+	thirds := new([3][slot.MaxCount]float64)
 	for third := range thirds {
 		before, after := readings[third], readings[third+1]
 		if !before.complete || !after.complete || !sameOwners(before.owners, after.owners) {
@@ -110,11 +110,11 @@ func (s *Summary) addRequests(readings [4]*slotCounters, length time.Duration) e
 			if now < before.requests[at] {
 				return fmt.Errorf("%w: the counters of slot %d were reset in the meantime; run the command again", ErrNotCounted, at)
 			}
-			thirds[third][at] = now - before.requests[at]
+			thirds[third][at] = float64(now - before.requests[at])
 		}
 	}
 	for at := range slot.DefaultCount {
-		s.Bins.Ops[at] += thirds[0][at] + thirds[1][at] + thirds[2][at]
+		s.Bins.Ops[at] += readings[3].requests[at] - readings[0].requests[at]
 	}
 	s.thirds = thirds
 	s.HasOps = true

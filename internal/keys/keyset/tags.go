@@ -165,6 +165,8 @@ type Tags struct {
 	rank    Measure
 	skipped [1 << 16]uint64 // the total weight of the skipped tags with each CRC16
 	most    uint64          // the largest of these weights
+
+	opsFactors map[uint16]float64 // by CRC16; see Summary.ByKey
 }
 
 // Tag is a hash tag with the sums over its keys. The true sums may be higher.
@@ -224,6 +226,9 @@ func (t *Tags) Top(k int) []Tag {
 	var top []Tag
 	for _, it := range t.named.Top(k) {
 		sums := reorder(it.Sums, t.rank)
+		if factor, found := t.opsFactors[it.ID.CRC()]; found {
+			sums[Ops] = nearest(factor * float64(sums[Ops]))
+		}
 		top = append(top, Tag{it.ID, it.Text, sums[Keys], sums[Bytes], sums[Ops]})
 	}
 	return top

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 )
@@ -34,18 +35,22 @@ func (w *worker) addMonitorLine(line []byte) error {
 	if counts {
 		w.period = w.period.Join(moment(w.micros))
 	}
-	if !w.o.wantsDB(m.DB) {
-		return nil
-	}
 	if err := m.Split(); err != nil {
 		return err
+	}
+	c := keyspec.Find(m.Args)
+	defer w.block.endCommand(m.Client, c) // a transaction may end in another database
+	if !w.o.wantsDB(m.DB) {
+		return nil
 	}
 	times := uint64(1)
 	if m.Script() || !counts {
 		times = 0
 	}
 	w.found = w.found[:0]
-	if !w.addCommand(m.Args, m.DB, times) {
+	if c != nil {
+		w.noteKeys(c, m.Args, m.DB, times)
+	} else if len(m.Args) > 1 {
 		w.sums.addUnknown(m.Args[0])
 	}
 	if w.o.VisitCommand != nil && counts && w.picksCommand(m.Args) {
@@ -103,7 +108,8 @@ func (w *worker) addCacheRow(line []byte) error {
 		o.bytes, o.replaces = row.KeyBytes+row.ValueBytes, true
 		w.log.sized.Store(true)
 	}
-	w.addOperation(&o)
+	w.noteOperation(o)
+	w.block.endCommand(nil, nil)
 	return nil
 }
 

@@ -31,9 +31,9 @@ type Stats struct {
 	Parts                       Distinct // estimates the number of different hash tags
 	Spread                      *Spread  // nil unless Miner.Spread is set
 	Classes                     Classes  // nil unless Miner.Spread is set
-	// ByOwner holds the numbers of keys, bytes and operations on each node of
+	// ByOwner holds the numbers of keys, bytes and requests on each node of
 	// a cluster (see Miner.Owner).
-	ByOwner [3][]uint64
+	ByOwner [3][]float64
 	// Example is a prefix of the key that takes the most bytes. It does not
 	// depend on the order of the keys.
 	Example string
@@ -109,9 +109,9 @@ func (s *Stats) add(k *keyset.Key, crc uint16, tagged bool, owner int, owners in
 	s.OpSquares += float64(k.Ops) * float64(k.Ops)
 	s.HasOps = s.HasOps || k.HasOps
 	if owner >= 0 {
-		for m, n := range [...]uint64{k.Count, k.Bytes, k.Ops} {
+		for m, n := range [...]float64{float64(k.Count), float64(k.Bytes), float64(k.Ops) - float64(k.Ceded)/keyset.RequestParts} {
 			if s.ByOwner[m] == nil {
-				s.ByOwner[m] = make([]uint64, owners)
+				s.ByOwner[m] = make([]float64, owners)
 			}
 			s.ByOwner[m][owner] += n
 		}

@@ -57,9 +57,12 @@ type MonitorLine struct {
 	Arguments []byte // the command with each word in quotes, as resp.SplitWords reads it
 }
 
+// scriptClient is what MONITOR shows as the client of a script's calls.
+const scriptClient = "lua"
+
 // Script reports whether a script called the command. The script itself has its
 // own line.
-func (m *MonitorLine) Script() bool { return string(m.Client) == "lua" }
+func (m *MonitorLine) Script() bool { return string(m.Client) == scriptClient }
 
 // parseMonitorLine parses a line as redis-cli prints it or as the protocol sends it,
 // with "+" before it. It ignores prefixes such as those of kubectl logs and

@@ -165,7 +165,10 @@ func (r *Report) adviseSmallStrings(nodes []*patterns.Node) {
 // adviseKeys gives advice on heavy keys. A key is heavy if its share of all
 // bytes or operations reaches minShare.
 func (r *Report) adviseKeys(s *keyset.Summary, by keyset.Measure, minShare float64) {
-	keys, all := s.Heavy.By(by), by.Of(s.Keys, s.Bytes, s.Ops)
+	keys, all := s.Heavy.ByBytes, s.Bytes
+	if by == keyset.Ops {
+		keys, all = s.Heavy.ByOps, s.KeyOps()
+	}
 	if a := r.attributionBy(by); by == keyset.Ops && a != nil && a.beyondChance && !r.supposed {
 		// Only the hot node's keys answer why it is hot, and of these only
 		// those that are not hot merely as members of a hash tag.

@@ -143,7 +143,8 @@ func (p *placement) attribute(s *keyset.Summary, m keyset.Measure, known, outsta
 	r.Tags = heaviestFirst(onNode(r.Tags))
 	r.withoutTags = rebalance.SkewWithout(p.loads, tagged, p.owned)
 	for _, t := range mined {
-		if byNode := t.ByOwner[m]; byNode != nil && t.Keys > 1 {
+		if t.ByOwner[m] != nil && t.Keys > 1 {
+			byNode := lists.Map(t.ByOwner[m], func(load float64) uint64 { return uint64(math.Round(load)) })
 			r.Templates = append(r.Templates,
 				contributor{report.Printable(t.Text), byNode[r.Node], excess(lists.Sum(byNode), byNode[r.Node]), t.Span.SlotBits(), r.Node})
 		}

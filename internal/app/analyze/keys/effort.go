@@ -26,7 +26,7 @@ func effortSection(nodes []effort.Node) human.Section {
 		}
 	}
 	if s.Table != nil {
-		s.Notes = human.Say("The other tables count only operations on keys, and each as one, whatever it costs.")
+		s.Notes = human.Say("The other tables count only requests that name a slot, and each as one, whatever it costs.")
 	}
 	return s
 }

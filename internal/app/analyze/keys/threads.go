@@ -75,6 +75,10 @@ const threadWeight = 1 << 10
 
 // newThreads treats the threads of all servers as the nodes of one cluster.
 func newThreads(s *keyset.Summary) (r threadsReport) {
+	if len(s.Threads) == 0 {
+		return r
+	}
+	s = s.ByKey() // each key of a request is work for its thread
 	var weights []int
 	for _, n := range s.Threads {
 		slots := max(1, lists.SumOf(n.Ranges(), slot.Range.Len))
@@ -215,7 +219,7 @@ func (r *threadsReport) missingFromThreads(s *keyset.Summary) string {
 		}
 	}
 	add(keyset.Keys, s.Keys-min(s.Keys, s.Distinct), "key") // of a log, only the requests count
-	add(keyset.Ops, s.Ops, "operation")
+	add(keyset.Ops, s.KeyOps(), "operation")
 	return strings.Join(missing, " and ")
 }
 

@@ -166,7 +166,11 @@ func (r *Report) describeInputs() []string {
 	if len(r.Since) > 0 {
 		lines = append(lines, "Operations are counted since "+strings.Join(r.Since, ", ")+".")
 	}
-	if r.LoggedOps > 0 {
+	if r.LoggedOps != r.LoggedRequests {
+		lines = append(lines, fmt.Sprintf("The log has %s with %s on keys, of which %s are writes. "+
+			"Nodes, slots and hash tags count requests; hot keys and key patterns count each key.",
+			human.Counted(r.LoggedRequests, "request"), human.Counted(r.LoggedOps, "operation"), human.Count(r.Writes)))
+	} else if r.LoggedOps > 0 {
 		lines = append(lines,
 			fmt.Sprintf("The log has %s, of which %s are writes.", human.Counted(r.LoggedOps, "operation"), human.Count(r.Writes)))
 	}

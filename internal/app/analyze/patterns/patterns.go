@@ -66,7 +66,7 @@ type Node struct {
 // NewReport ranks the kinds by a measure.
 func NewReport(k *Counter, by keyset.Measure, s *keyset.Summary) *Report {
 	tree := k.open().Tree()
-	r := &Report{By: by.String(), Prefix: report.Printable(k.plainPrefix()), tree: tree, by: by, all: by.Of(s.Keys, s.Bytes, s.Ops)}
+	r := &Report{By: by.String(), Prefix: report.Printable(k.plainPrefix()), tree: tree, by: by, all: by.Of(s.Keys, s.Bytes, s.KeyOps())}
 	r.Tree = r.nodes(tree.Rows)
 	r.Count = len(r.Kinds)
 	slices.SortStableFunc(r.Kinds, heavierFirst)

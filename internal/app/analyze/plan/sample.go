@@ -24,7 +24,7 @@ type traffic struct {
 // traffic returns the recording in the inputs. It returns nil if requests are not to be
 // balanced, or if the inputs give totals, which are taken as exact.
 func (o *Options) traffic(s *keyset.Summary) *traffic {
-	logged := s.LoggedOps > 0 && s.LoggedOps == s.Ops
+	logged := s.LoggedRequests > 0 && s.LoggedRequests == s.Ops
 	if !slices.Contains(o.balanced(), Ops) || (!logged && s.Counted == 0) {
 		return nil
 	}

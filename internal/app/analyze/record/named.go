@@ -34,7 +34,7 @@ func (n *node) readLog(ctx context.Context) (named, error) {
 	defer file.Close()
 	lines := bufio.NewScanner(file)
 	lines.Buffer(make([]byte, 256<<10), math.MaxInt)
-	inTransaction := map[string]bool{}
+	var transactions traffic.Transactions
 	learner := tap.Learner{Server: n.options}
 	defer learner.Close()
 	var c traffic.Command
@@ -43,18 +43,14 @@ func (n *node) readLog(ctx context.Context) (named, error) {
 			continue
 		}
 		learner.See(ctx, &c.MonitorLine)
-		switch name := strings.ToUpper(string(c.Args[0])); {
-		case name == "MULTI":
-			inTransaction[string(c.Client)] = true
-		case name == "EXEC" || name == "DISCARD":
-			delete(inTransaction, string(c.Client))
-		case strings.HasPrefix(name, "EVALSHA") && len(c.Args) > 1:
+		spec := keyspec.Find(c.Args)
+		if spec != nil && spec.Is(keyspec.ByHash) && len(c.Args) > 1 {
 			found.scripts[strings.ToLower(string(c.Args[1]))] = true
 		}
-		if !c.Script() && !inTransaction[string(c.Client)] {
+		if transactions.Follow(c.Client, spec) {
 			found.requests++
 		}
-		if spec := keyspec.Find(c.Args); n.Touched && spec != nil {
+		if n.Touched && spec != nil {
 			keys, _ := spec.Keys(nil, c.Args) // a malformed command has touched none
 			for _, key := range keys {
 				if found.keys[c.DB] == nil {

@@ -91,8 +91,8 @@ func (r *Report) inputNotices(s *keyset.Summary) (found notice.List) {
 	if s.Measured == 0 && !s.HasModelledMemory() {
 		found.Addf(sizesAsGiven, "The sizes of the input are taken as what MEMORY USAGE reports. If they are lengths of values, the keys need more.")
 	}
-	if r.Assumed.Traffic != nil && s.LoggedOps > 0 && r.Nodes > 1 && s.Ops < fewOpsPerNode*uint64(r.Nodes) {
-		found.Addf(fewRequests, "%s are too few to show how requests spread over %d nodes.", human.Counted(s.Ops, "operation"), r.Nodes)
+	if r.Assumed.Traffic != nil && s.LoggedRequests > 0 && r.Nodes > 1 && s.Ops < fewOpsPerNode*uint64(r.Nodes) {
+		found.Addf(fewRequests, "%s are too few to show how requests spread over %d nodes.", human.Counted(s.Ops, "request"), r.Nodes)
 	}
 	return found
 }

@@ -19,7 +19,7 @@ func loggedSeconds(s *keyset.Summary) float64 {
 		}
 	}
 	const leastOverlap = 0.8
-	if s.LoggedOps != s.Ops || longest < leastOverlap*all.Seconds() {
+	if s.LoggedRequests != s.Ops || longest < leastOverlap*all.Seconds() {
 		return 0
 	}
 	return all.Seconds()

@@ -304,7 +304,7 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	}
 	s.doubts = notice.Merge(s.doubts)
 	if s.OpsPerSec == nil && logged.Known() && logged.Seconds() > 0 {
-		s.OpsPerSec = new(float64(sums.LoggedOps) / logged.Seconds())
+		s.OpsPerSec = new(float64(sums.LoggedRequests) / logged.Seconds())
 	}
 	return nil
 }
