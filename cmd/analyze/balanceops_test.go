@@ -123,8 +123,12 @@ func TestBalanceByRequests(t *testing.T) {
 			t.Errorf("the second call: exit %d: %s", code, output)
 		}
 		c.Cluster[1].Text("ACL", "SETUSER", "default", "-monitor")
-		if code, output := c.balance(t, func() { c.get(hot) }); code != exitFailed || !strings.Contains(output, "cannot count the requests: ") ||
-			!strings.Contains(output, "NOPERM") || strings.Contains(output, "slot skew") {
+		wantCode, want := exitOK, "The slot skew by CPU time is"
+		if server == peer.Redis7 {
+			wantCode, want = exitFailed, "cannot count the requests: "
+		}
+		code, output = c.balance(t, func() { c.get(1) })
+		if code != wantCode || !strings.Contains(output, want) || !strings.Contains(output, "NOPERM") || strings.Contains(output, "Moved") {
 			t.Errorf("a node refuses MONITOR: exit %d: %s", code, output)
 		}
 	})
@@ -140,7 +144,7 @@ func TestSavedCPUTimeIsNoCountOfRequests(t *testing.T) {
 	}
 }
 
-// TestOwnCountersNeedNoMonitor reads a node that answers as Dragonfly does. Slot 0 gets seven
+// TestOwnCountersNeedNoMonitor reads a node that answers as Dragonfly does, but refuses MONITOR. Slot 0 gets seven
 // requests between two readings.
 func TestOwnCountersNeedNoMonitor(t *testing.T) {
 	c := scripted.Start(t, 1, nil)
@@ -164,7 +168,7 @@ func TestOwnCountersNeedNoMonitor(t *testing.T) {
 		return scripted.Unknown(words)
 	})
 	s, err := keyset.Read(t.Context(), []string{"redis://" + c.Nodes[0].Addr()}, keyset.Options{CountFor: time.Millisecond, MonitorOnly: true})
-	if err != nil || s.Ops != 21 || s.Counted != time.Millisecond {
+	if err != nil || s.Ops != 21 || s.OpsAre() != "hits and writes" || !s.Notices().Has(keyset.OpsFromSlots) {
 		t.Errorf("%d requests in %s, %v; want 21", s.Ops, s.Counted, err)
 	}
 }

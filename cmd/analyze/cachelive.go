@@ -104,6 +104,11 @@ func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string,
 		o.report.Inputs[0].Name = name
 	}
 	o.useWatched(watched.Logs)
+	for _, l := range watched.Replicas {
+		hits, hasHits := increase(l, "keyspace_hits")
+		misses, hasMisses := increase(l, "keyspace_misses")
+		o.useReplica(hits, misses, hasHits && hasMisses)
+	}
 	if o.report.Observed != nil {
 		o.report.Observed.Counters = o.configured
 	}
@@ -123,9 +128,21 @@ func (o *cacheOptions) useWatched(watched []*tap.Log) {
 	}
 }
 
+// useReplica adds the counters of a replica whose reads are in the traffic.
+func (o *cacheOptions) useReplica(hits, misses int64, known bool) {
+	o.report.ReplicaReads = true
+	if !known || o.configured == nil {
+		o.configured = nil
+		return
+	}
+	o.configured.Hits += hits
+	o.configured.Misses += misses
+}
+
 // useRecordings is useWatched for the recordings of some files.
 func (o *cacheOptions) useRecordings(byFile map[string]*recording.Recording) {
 	var watched []*tap.Log
+	var replicas []recording.ReplicaReads
 	var overhead int64
 	for _, file := range slices.Sorted(maps.Keys(byFile)) {
 		r := byFile[file]
@@ -146,6 +163,7 @@ func (o *cacheOptions) useRecordings(byFile map[string]*recording.Recording) {
 				overhead += max(0, int64(s.Limited)-int64(s.Data()))
 			}
 			watched = append(watched, w)
+			replicas = append(replicas, n.ReplicaReads...)
 		}
 	}
 	// Only a snapshot tells the server's memory itself.
@@ -154,6 +172,9 @@ func (o *cacheOptions) useRecordings(byFile map[string]*recording.Recording) {
 		o.report.Model.Server.BaseBytes = base
 	}
 	o.useWatched(watched)
+	for _, r := range replicas {
+		o.useReplica(r.Hits, r.Misses, min(r.Hits, r.Misses) >= 0)
+	}
 }
 
 // productOf returns the product whose memory layout a server has. For any other than Redis

@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/cli"
@@ -232,7 +233,7 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 // addCountFor adds the flag --count-for.
 func (o *planOptions) addCountFor(f *pflag.FlagSet) {
 	f.DurationVar(&o.countFor, "count-for", keyset.DefaultCountFor,
-		"with --by ops, how long to count the requests of a running cluster: by MONITOR, which can saturate a busy server, or by Dragonfly's own counters")
+		"with --by ops, how long to count the requests of a running cluster: by MONITOR, which can saturate a busy server, or else by the servers' slot statistics")
 }
 
 // counting returns the value of keyset.Options.CountFor.
@@ -257,6 +258,7 @@ func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []stri
 	if summary == nil || (err != nil && summary.Keys == 0) || errors.Is(err, keyset.ErrNotCounted) {
 		return nil, err
 	}
+	o.plan.LacksReads = p.notices.Has(tap.ReadsMissing)
 	if missing := o.plan.CheckMeasures(summary); missing != nil {
 		return nil, errors.Join(err, missing)
 	}

@@ -27,7 +27,7 @@ const recordExamples = `  # record 30 seconds, and replay them on Redis and on V
   analyze fit shop > shop.yaml`
 
 const recordLong = `record saves the keys of a running server or cluster, and the commands that its
-primaries run next, in a folder. loadgen replays the folder, and the commands of
+servers run next, in a folder. loadgen replays the folder, and the commands of
 analyze that read files take it as their input.
 
 It only reads, but each primary forks as for a new replica, and MONITOR can

@@ -89,8 +89,8 @@ func TestRecognised(t *testing.T) {
 				t.Errorf("%s%s %.40q: %v, bad %v", test.format, name, test.data, err, s.Bad)
 				continue
 			}
-			if s.Inputs[0].Format != test.format || s.Keys != test.keys || s.Ops != test.ops {
-				t.Errorf("%s%s %.40q: read as %s: %d keys, %d ops; want %d, %d", test.format, name, test.data, s.Inputs[0].Format, s.Keys, s.Ops, test.keys, test.ops)
+			if s.Inputs[0].Format != test.format || s.Keys != test.keys || s.KeyOps() != test.ops {
+				t.Errorf("%s%s %.40q: read as %s: %d keys, %d ops; want %d, %d", test.format, name, test.data, s.Inputs[0].Format, s.Keys, s.KeyOps(), test.keys, test.ops)
 			}
 		}
 	}

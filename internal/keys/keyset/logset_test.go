@@ -140,7 +140,7 @@ func TestLogsOfAClusterCountAsASet(t *testing.T) {
 		"a replica":           {with(a.replica()), abc, []notice.Kind{Duplicate}},
 		"two replicas first":  {append([]string{of(0, 0, 4).replica(), of(0, 1, 2).log("", primaryLink, 300)}, with()...), abc, []notice.Kind{Duplicate, Duplicate}},
 		"a replica with reads": {
-			[]string{writes.log("", application, 0), a.log(application, primaryLink, 300), b.primary(), c.primary()}, abc, []notice.Kind{Overlap},
+			[]string{writes.log("", application, 0), a.log(application, primaryLink, 300), b.primary(), c.primary()}, abc, []notice.Kind{Duplicate},
 		},
 		"a replica without writes": {with(reads.log("10.0.0.8:50000", "", 300)), slices.Concat(abc, reads), []notice.Kind{Overlap}},
 		"only the replica":         {[]string{a.replica(), b.primary(), c.primary()}, slices.Concat(writes, b, c), []notice.Kind{MissingRequests}},

@@ -29,7 +29,7 @@ type mergedLog struct {
 
 type mergedNode struct {
 	covered    func() time.Duration // nil before its log begins
-	reached    int64
+	reached    int64                // -1 until then, so no line is written unless all logs begin
 	ended, cut bool
 }
 
@@ -42,7 +42,7 @@ func (n *mergedNode) advance() int64 {
 }
 
 func newMergedLog(nodes int) *mergedLog {
-	return &mergedLog{nodes: make([]mergedNode, nodes), held: map[int64][]byte{}}
+	return &mergedLog{nodes: slices.Repeat([]mergedNode{{reached: -1}}, nodes), held: map[int64][]byte{}}
 }
 
 func (m *mergedLog) begin(node int, covered func() time.Duration) {

@@ -56,7 +56,7 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 		}
 	}
 	s.Losses.Add(watched.Losses...)
-	s.Monitored = max(s.Monitored, slices.Min(append(lists.Map(watched.Logs, (*tap.Log).Duration), o.Monitor)))
+	s.Monitored = max(s.Monitored, slices.Min(append(lists.Map(slices.Concat(watched.Logs, watched.Replicas), (*tap.Log).Duration), o.Monitor)))
 	for _, l := range watched.Logs {
 		if n := effort.Between(l.Addr, l.Before, l.After, l.Interval, l.Own.Calls); n != nil {
 			s.Efforts = append(s.Efforts, *n)
@@ -69,27 +69,30 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 // MaxMonitor is the longest time for which a command may use MONITOR.
 const MaxMonitor = time.Hour
 
-// maxMonitorBytes limits how much RecordMonitor reads from each primary.
+// maxMonitorBytes limits how much RecordMonitor reads from each server.
 const maxMonitorBytes = 256 << 20
 
 var errMonitorFull = fmt.Errorf("it had sent %s, the limit of --monitor; analyze record takes longer recordings", human.Bytes(maxMonitorBytes))
 
 // Watched is what RecordMonitor has found beside the lines.
 type Watched struct {
-	Logs   []*tap.Log // of each primary
-	Losses notice.List
+	Logs     []*tap.Log // of each primary
+	Replicas []*tap.Log // of those that may have served reads
+	Losses   notice.List
+
+	unwatched notice.List
 }
 
 // Notices returns the notices of the logs, without full stops.
 func (w Watched) Notices() (found notice.List) {
-	for _, l := range w.Logs {
+	for _, l := range slices.Concat(w.Logs, w.Replicas) {
 		found.Add(l.Notices(MonitorCut)...)
 	}
-	return found
+	return append(found, w.unwatched...)
 }
 
-// RecordMonitor writes the commands of a cluster's primaries in MONITOR's format. It stops early
-// when ctx ends, or when the log of one primary is cut. Calls of o.Warn never overlap.
+// RecordMonitor writes the commands of a cluster's primaries, and the reads on its replicas, in MONITOR's
+// format. It stops early when ctx ends, or when the log of a primary or a busy replica is cut. Calls of o.Warn never overlap.
 // It asks for the keys of an unknown command before it writes that: see [tap.Learner].
 func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOptions, w io.Writer) (watched Watched, err error) {
 	t, err := cluster.Topology(ctx)
@@ -111,6 +114,14 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 		}
 		return err
 	})
+	var replicas tap.Replicas
+	if err == nil {
+		replicas = tap.FindReplicas(ctx, cluster, t)
+		replicas.Watch(ctx, t, monitors, o)
+	}
+	for _, r := range replicas.List {
+		monitors = append(monitors, r.Monitor)
+	}
 	out := newMergedLog(len(monitors))
 	logging, endAll := context.WithCancel(ctx)
 	defer endAll()
@@ -130,6 +141,11 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 			return nil
 		}
 		logs[i], failed = readLog(logging, m, out, i)
+		if i >= len(t.Nodes) && replicas.List[i-len(t.Nodes)].GivesUp(logs[i], failed) {
+			logs[i] = nil
+			out.end(i, false)
+			return nil
+		}
 		cut := failed != nil || logs[i].Cut != nil
 		if out.end(i, cut); cut {
 			endAll()
@@ -139,8 +155,13 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 		}
 		return nil
 	})
-	logs = slices.DeleteFunc(logs, func(l *tap.Log) bool { return l == nil })
-	return Watched{logs, losses.Notices("MONITOR")}, cmp.Or(err, errLogs, <-written)
+	watched.Logs = slices.DeleteFunc(logs[:len(t.Nodes)], func(l *tap.Log) bool { return l == nil })
+	watched.Replicas = slices.DeleteFunc(logs[len(t.Nodes):], func(l *tap.Log) bool { return l == nil || (l.Cut == nil && l.HasNoReads()) })
+	watched.Losses = losses.Notices("MONITOR")
+	if err = cmp.Or(err, errLogs, <-written); err == nil {
+		watched.unwatched = replicas.Notices(ctx)
+	}
+	return watched, err
 }
 
 type writerFunc func([]byte) (int, error)

@@ -46,6 +46,7 @@ var (
 	OpsFromLFU          = notice.Define("ops_from_lfu", notice.Warning, MetricOps)
 	OpsAreTotals        = notice.Define("ops_are_totals", notice.Warning, MetricOps)
 	OpsByKey            = notice.Define("ops_count_each_key", notice.Warning, MetricOps)
+	OpsFromSlots        = notice.Define("ops_from_slot_statistics", notice.Warning, MetricOps)
 	OpsOnly             = notice.Define("ops_only", notice.Note, MetricKeys)
 )
 

@@ -100,7 +100,7 @@ func eachFile(ctx context.Context, p member, o *Options, read func(member, *unpa
 
 // open detects the format of a file from its beginning and prepares to read it.
 func open(p member, file *unpack.File, o *Options) (*input, error) {
-	in := &input{separator: '\n', note: Note{Name: p.name, Packed: file.Packed}, log: p.log, close: func() {}}
+	in := &input{separator: '\n', note: Note{Name: p.name, Packed: file.Packed}, log: p.log, turns: newTurns(), close: func() {}}
 	format, text, onDisk, skip := o.Format, file.Reader, file.OnDisk, 0
 	if format != Raw && format != NUL {
 		text, skip = unpack.TextReader(file.Reader, sniffBytes)

@@ -8,17 +8,19 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/fanout"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/live"
 )
 
-// Dragonfly counts the requests of each slot. Its counters are totals, which begin at 0 on a
-// promoted replica and on each slot that moves, so only the difference of two readings is a load.
-//
-// Redis and Valkey count only a slot's network bytes and CPU time. By both, a hot counter
-// looks light, so their requests are read with MONITOR.
+// Only MONITOR counts the requests of each slot. Without it, the servers' own statistics give
+// something else: Dragonfly's leave out every miss, and Redis and Valkey have CPU time. These are totals,
+// which begin at 0 on a promoted replica and on each slot that moves, so only the difference of
+// two readings is a load.
 
 // DefaultCountFor is the usual value of Options.CountFor.
 const DefaultCountFor = 10 * time.Second
@@ -30,45 +32,77 @@ var ErrNotCounted = errors.New("cannot count the requests")
 type slotCounters struct {
 	owners   *slot.Topology
 	requests [slot.DefaultCount]uint64 // by each slot's owner
-	complete bool                      // every slot's owner counts its requests
-}
-
-// chooseCounting sets o.Monitor unless a cluster counts the requests of its slots.
-func (o *Options) chooseCounting(ctx context.Context, url string) error {
-	c, err := readCounters(ctx, inspect.Cluster{URL: url, Access: o.Access})
-	switch {
-	case err != nil || c.complete:
-		return err
-	case o.CountFor > MaxMonitor:
-		return fmt.Errorf("%w for %s: these servers need MONITOR, whose limit is %s", ErrNotCounted, o.CountFor, MaxMonitor)
-	}
-	o.Monitor = o.CountFor
-	return nil
+	complete bool                      // every slot's owner has such counters
+	micros   bool                      // they are CPU time
 }
 
 // countRequests adds the requests that a cluster serves during o.CountFor.
-func (s *Summary) countRequests(ctx context.Context, url string, o *Options, workers []*worker) (err error) {
-	if o.Monitor > 0 {
-		if err := s.readMonitor(ctx, url, o, workers); err != nil {
-			return fmt.Errorf("%w: %w", ErrNotCounted, err)
-		}
-		return nil
+func (s *Summary) countRequests(ctx context.Context, url string, o *Options, workers []*worker) error {
+	if o.CountFor > MaxMonitor {
+		return s.readSlotCounters(ctx, url, o, fmt.Errorf("MONITOR is limited to %s", MaxMonitor))
 	}
-	o.Watch.Begin(live.Timed("counting the requests", o.CountFor))
-	o.warn(fmt.Sprintf("counting the requests of each slot for %s", o.CountFor))
-	var readings [4]*slotCounters
-	for i := range readings {
-		if i > 0 {
-			err = await.Pause(ctx, o.CountFor/3)
-		}
-		if err == nil {
-			readings[i], err = readCounters(ctx, inspect.Cluster{URL: url, Access: o.Access})
+	own := *o
+	own.Monitor = o.CountFor
+	inputs, lines := len(s.Inputs), s.Lines
+	switch err := s.readMonitor(ctx, url, &own, workers); {
+	case err == nil:
+		return nil
+	case s.Lines > lines || ctx.Err() != nil:
+		return fmt.Errorf("%w: %w", ErrNotCounted, err)
+	default:
+		s.Inputs = s.Inputs[:inputs]
+		s.Efforts = nil
+		s.Monitored = 0
+		return s.readSlotCounters(ctx, url, o, fanout.First(err))
+	}
+}
+
+// readSlotCounters adds the growth of the servers' statistics during o.CountFor.
+func (s *Summary) readSlotCounters(ctx context.Context, url string, o *Options, noMonitor error) error {
+	cluster := inspect.Cluster{URL: url, Access: o.Access}
+	first, err := readCounters(ctx, cluster)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrNotCounted, err)
+	}
+	if !first.complete {
+		return fmt.Errorf("%w: %w; and the servers show no load by slot. Use a login with +monitor, or --by bytes", ErrNotCounted, noMonitor)
+	}
+	o.Watch.Begin(live.Timed("reading the slot statistics", o.CountFor))
+	o.warn(fmt.Sprintf("MONITOR is not possible, so the servers' statistics by slot are read for %s", o.CountFor))
+	replicas := tap.FindReplicas(ctx, cluster, first.owners)
+	replicas.Skip(errors.New("MONITOR is not possible"))
+	readings := [4]*slotCounters{first}
+	for i := 1; i < len(readings); i++ {
+		if err = await.Pause(ctx, o.CountFor/3); err == nil {
+			readings[i], err = readCounters(ctx, cluster)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return s.addRequests(readings, o.CountFor)
+	if err := s.addRequests(readings, o.CountFor); err != nil {
+		return err
+	}
+	text := fmt.Sprintf("Without MONITOR (%v), ops are not requests but the servers' %s by slot", noMonitor, s.OpsAre())
+	if s.OpsAreMicros {
+		text += ", in microseconds"
+	} else {
+		text += ". These count each key, and no miss, such as a poll of an empty queue"
+	}
+	note := Note{Name: Redacted(url), Format: SlotStats, Notices: append(notice.List{OpsFromSlots.New(text)}, replicas.Notices(ctx)...)}
+	s.Inputs = append(s.Inputs, note)
+	return nil
+}
+
+// OpsAre names what the servers have counted in place of requests, or returns "".
+func (s *Summary) OpsAre() string {
+	switch {
+	case s.Counted == 0:
+		return ""
+	case s.OpsAreMicros:
+		return "CPU time"
+	}
+	return "hits and writes"
 }
 
 // readCounters reads the counters of all primaries at the same time.
@@ -79,18 +113,23 @@ func readCounters(ctx context.Context, cluster inspect.Cluster) (*slotCounters, 
 	}
 	c := &slotCounters{owners: t}
 	counting := make([]int, len(t.Nodes)) // how many of a node's slots have counters
+	timing := make([]bool, len(t.Nodes))
 	err = cluster.EachNode(ctx, t, func(i int, options redisclient.Options) error {
 		client := redisclient.New(options)
 		defer client.Close()
 		stats, err := askSlotStats(ctx, client)
 		for _, s := range stats {
-			if reads, found := s.fields["total_reads"]; found && t.Owner(slot.Slot(s.slot)) == i {
-				c.requests[s.slot] = min(reads, MaxAmount) + min(s.fields["total_writes"], MaxAmount)
+			reads, hasReads := s.fields["total_reads"]
+			micros, hasMicros := s.fields["cpu-usec"]
+			if (hasReads || hasMicros) && t.Owner(slot.Slot(s.slot)) == i {
+				c.requests[s.slot] = min(reads, MaxAmount) + min(s.fields["total_writes"], MaxAmount) + min(micros, MaxAmount)
 				counting[i]++
+				timing[i] = hasMicros
 			}
 		}
 		return err
 	})
+	c.micros = slices.Contains(timing, true)
 	c.complete = true
 	for i := range t.Serving() {
 		c.complete = c.complete && counting[i] == t.Slots(i)
@@ -118,6 +157,7 @@ func (s *Summary) addRequests(readings [4]*slotCounters, length time.Duration) e
 	}
 	s.thirds = thirds
 	s.HasOps = true
+	s.OpsAreMicros = readings[0].micros
 	s.Counted = length
 	return nil
 }

@@ -4,7 +4,7 @@
 //	recording.json     the Manifest, written last
 //	topology.txt       the owners of a cluster's slots, as CLUSTER NODES lists them
 //	node1.rdb          the keys of each primary, where its log begins
-//	node1.log          its commands, as redis-cli monitor prints them
+//	node1.log          its commands and the reads on its replicas, as redis-cli monitor prints them
 //	node1.before.txt   its reply to INFO where the log begins
 //	node1.after.txt    and where it ends
 //	script-SHA1.lua    the text of each script that could be had
@@ -78,8 +78,17 @@ type Node struct {
 	// Settings holds those that package tuning lists; nil if the server forbids CONFIG.
 	Settings map[string]string `json:"settings,omitempty"`
 	Replicas int               `json:"replicas,omitempty"`
+	// ReplicaReads lists the replicas whose clients are in Log and Cost, but not in Before and After.
+	ReplicaReads []ReplicaReads `json:"replica_reads,omitempty"`
 	// Threads says how a Dragonfly divides its keys; nil for other products.
 	Threads *keythread.Evidence `json:"threads,omitempty"`
+}
+
+// ReplicaReads is what a replica has counted during its log. A count is -1 if it is unknown.
+type ReplicaReads struct {
+	Addr   string `json:"addr"`
+	Hits   int64  `json:"hits"`
+	Misses int64  `json:"misses"`
 }
 
 // Recording is an opened folder.
@@ -216,23 +225,9 @@ func (n *Node) Duration() time.Duration {
 // Cost returns what the traffic caused on all nodes. A count that one node lacks is unknown.
 func (m *Manifest) Cost() *traffic.Cost {
 	sum := &traffic.Cost{Nodes: len(m.Nodes)}
-	add := func(total *int64, count int64) {
-		if *total < 0 || count < 0 {
-			*total = -1
-		} else {
-			*total += count
-		}
-	}
 	var busiest int64
 	for _, n := range m.Nodes {
-		add(&sum.Requests, n.Cost.Requests)
-		add(&sum.Commands, n.Cost.Commands)
-		add(&sum.BytesIn, n.Cost.BytesIn)
-		add(&sum.BytesOut, n.Cost.BytesOut)
-		add(&sum.SocketReads, n.Cost.SocketReads)
-		add(&sum.Hits, n.Cost.Hits)
-		add(&sum.Misses, n.Cost.Misses)
-		add(&sum.Errors, n.Cost.Errors)
+		traffic.AddCost(sum, n.Cost)
 		busiest = max(busiest, n.Cost.Requests)
 	}
 	sum.BusiestShare = float64(busiest) / float64(max(1, sum.Requests))

@@ -1,7 +1,6 @@
 package tap
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 
@@ -30,8 +29,7 @@ type Learner struct {
 
 // See takes a line of the log. On return, keyspec knows its command if the server describes it.
 func (l *Learner) See(ctx context.Context, line *traffic.MonitorLine) {
-	name, _, _ := bytes.Cut(line.Arguments, []byte{' '})
-	name = bytes.Trim(name, `"`)
+	name := line.Name()
 	if c := keyspec.Find([][]byte{name}); c != nil && !c.Is(keyspec.Learned) {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,13 +35,13 @@ type Log struct {
 	Own           Share
 	Usual, During Activity // before MONITOR, and with it
 
-	monitor   *Monitor
-	in        *lineReader
-	began     time.Time
-	backlog   *backlog
-	stamps    traffic.Stamps
-	drained   atomic.Bool // ECHO has come back, so the lines are complete
-	suspended atomic.Bool
+	monitor      *Monitor
+	in           *lineReader
+	asked, began time.Time // FromMicros lies between them
+	backlog      *backlog
+	stamps       traffic.Stamps
+	drained      atomic.Bool // ECHO has come back, so the lines are complete
+	suspended    atomic.Bool
 }
 
 // Read calls write with each line until the duration is over, ctx ends, or the log is cut. A
@@ -124,7 +125,7 @@ func (l *Log) readLines(write func([]byte) error) error {
 			if nanos, ok := l.stamps.Nanos(c.Stamp); ok {
 				l.backlog.line(time.Since(l.began), time.Duration(nanos), size)
 			}
-			if m := l.monitor; shows(c.Arguments, infoAll) || shows(c.Arguments, m.echo) || shows(c.Arguments, m.list) {
+			if m := l.monitor; m.stream.has(&c.MonitorLine) || shows(c.Arguments, infoAll) || shows(c.Arguments, m.echo) || shows(c.Arguments, m.list) {
 				continue
 			}
 			line = redacted(line, c.Arguments)
@@ -149,6 +150,15 @@ func (l *Log) Duration() time.Duration {
 	return time.Duration(l.ToMicros-l.FromMicros) * time.Microsecond
 }
 
+// Source describes the saved lines for a merge on the clock of another log. It shifts their times
+// only as far as the round trips prove the two clocks to differ.
+func (l *Log) Source(lines io.Reader, clock *Log) traffic.Source {
+	apart := clock.FromMicros - l.FromMicros
+	least := apart + l.asked.Sub(clock.began).Microseconds()
+	most := apart + l.began.Sub(clock.asked).Microseconds()
+	return traffic.Source{Log: lines, Stamps: l.stamps, ShiftMicros: min(max(0, least), most)}
+}
+
 // Notices returns how the lines differ from the server's usual traffic. cut is the kind for Cut.
 // The texts have no full stop.
 func (l *Log) Notices(cut notice.Kind) (found notice.List) {
@@ -158,7 +168,7 @@ func (l *Log) Notices(cut notice.Kind) (found notice.List) {
 	if text := slowdown(l.Addr, l.Usual, l.During); text != "" {
 		found.Add(Slowed.New(text + ". The log may understate the application's rate").About(l.Addr))
 	}
-	if primary := serverinfo.Parse(l.Before).Stats(0).PrimaryAddr; primary != "" {
+	if primary := serverinfo.Parse(l.Before).Stats(0).PrimaryAddr; primary != "" && !l.monitor.ofShard {
 		found.Add(OfReplica.Newf("%s is a replica, so the reads on its primary are missing: name %s to get them", l.Addr, primary).About(l.Addr))
 	}
 	if n := l.in.shortened; n > 0 {

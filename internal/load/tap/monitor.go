@@ -33,6 +33,8 @@ type Monitor struct {
 	log, side *resp.Conn
 	list      []string // the command that shows the log's output buffer
 	echo      []string
+	stream    streamFilter // its lines are left out
+	ofShard   bool         // it watches a replica beside the primary
 
 	roundTrip time.Duration
 	info      serverinfo.Info // empty if the server refuses INFO
@@ -132,6 +134,7 @@ func (m *Monitor) Begin() (*Log, error) {
 	l := &Log{Addr: m.addr, Usual: m.usual, Own: Share{Calls: map[string]uint64{}}, monitor: m, in: newLineReader(m.log)}
 	commands := append(slices.Clone(reading), []string{"MONITOR"})
 	_ = m.log.SetDeadline(time.Now().Add(inspect.Timeout)) // on a closed connection, Write fails too
+	l.asked = time.Now()
 	_, err := m.log.Write(encode(commands...))
 	replies := make([]resp.Value, len(commands))
 	for i := 0; i < len(replies) && err == nil; i++ {

@@ -17,3 +17,22 @@ type Cost struct {
 	Nodes        int     `yaml:"nodes" json:"nodes"`                 // number of primaries
 	BusiestShare float64 `yaml:"busiest_share" json:"busiest_share"` // the most requests of one node, as a share of all
 }
+
+// AddCost adds the counts of another server to a sum. A count that either lacks is unknown.
+func AddCost(sum *Cost, more Cost) {
+	add := func(total *int64, count int64) {
+		if *total < 0 || count < 0 {
+			*total = -1
+		} else {
+			*total += count
+		}
+	}
+	add(&sum.Requests, more.Requests)
+	add(&sum.Commands, more.Commands)
+	add(&sum.BytesIn, more.BytesIn)
+	add(&sum.BytesOut, more.BytesOut)
+	add(&sum.SocketReads, more.SocketReads)
+	add(&sum.Hits, more.Hits)
+	add(&sum.Misses, more.Misses)
+	add(&sum.Errors, more.Errors)
+}

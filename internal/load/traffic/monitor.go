@@ -64,6 +64,12 @@ const scriptClient = "lua"
 // own line.
 func (m *MonitorLine) Script() bool { return string(m.Client) == scriptClient }
 
+// Name returns the name of the command, as the client has spelled it.
+func (m *MonitorLine) Name() []byte {
+	name, _, _ := bytes.Cut(m.Arguments, []byte{' '})
+	return bytes.Trim(name, `"`)
+}
+
 // parseMonitorLine parses a line as redis-cli prints it or as the protocol sends it,
 // with "+" before it. It ignores prefixes such as those of kubectl logs and
 // docker compose.

@@ -19,8 +19,9 @@ import (
 
 // Member is a primary or a replica, with the options for connecting to it.
 type Member struct {
-	Replica bool         // it is a replica in a cluster
-	Slots   []slot.Range // whose keys it holds: a replica has those of its primary, and a single server all
+	Replica   bool         // it is a replica in a cluster
+	Slots     []slot.Range // whose keys it holds: a replica has those of its primary, and a single server all
+	Announced string       // its address as the other servers know it; "" for a single server
 	redisclient.Options
 }
 
@@ -102,6 +103,7 @@ func (c Cluster) membersOf(ctx context.Context, server Server, view clusternodes
 				m.Slots = primary.Owned
 			}
 		}
+		m.Announced = named.Nodes[i].Addr()
 		m.Addr = c.addressOf(&named.Nodes[i])
 		if proxy := lists.Find(members, func(earlier *Member) bool { return earlier.Addr == m.Addr }); proxy != nil {
 			proxy.Node = roster.Expected{} // it stands for several nodes

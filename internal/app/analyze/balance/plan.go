@@ -199,6 +199,7 @@ func (o *round) planFrom(ctx context.Context, summary *keyset.Summary, measuredB
 	r := &Report{
 		Report:       planned,
 		MeasuredBy:   measuredBy,
+		OpsAreMicros: summary.OpsAreMicros,
 		bytesBySlot:  plan.Loads(summary, slot.Count(o.plan.Slots))[plan.Bytes],
 		unsized:      summary.Unsized,
 		sizeMismatch: sizeMismatch(summary.Servers()),

@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 )
@@ -25,7 +26,7 @@ func (o *round) remeasure(ctx context.Context, r *Report, failure error) {
 		return
 	}
 	o.host.Say("measuring the requests again")
-	thirds, err := o.recordRequests(ctx)
+	thirds, err := o.recordRequests(ctx, r)
 	if err == nil && lists.SumOf(thirds[:], lists.Sum) == 0 {
 		err = errors.New("no request was seen after the moves")
 	}
@@ -40,10 +41,13 @@ func (o *round) remeasure(ctx context.Context, r *Report, failure error) {
 }
 
 // recordRequests returns the requests of each slot in the thirds of a new recording.
-func (o *round) recordRequests(ctx context.Context) (thirds [3][]float64, err error) {
+func (o *round) recordRequests(ctx context.Context, before *Report) (thirds [3][]float64, err error) {
 	summary, err := o.host.Record(ctx)
 	if err != nil {
 		return thirds, err
+	}
+	if summary.OpsAre() != before.OpsAre || summary.Notices().Has(tap.ReadsMissing) {
+		return thirds, errors.New("MONITOR did not cover the same servers as before")
 	}
 	thirds, _ = summary.OpsInThirds(slot.DefaultCount)
 	return thirds, nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/analyze/report"
@@ -35,7 +34,7 @@ var sizeSources = map[string]string{
 type Report struct {
 	*plan.Report
 	MeasuredBy   string `json:"measured_by"`
-	OpsAreMicros bool   `json:"ops_are_cpu_microseconds,omitempty"` // never set; earlier releases balanced CPU time
+	OpsAreMicros bool   `json:"ops_are_cpu_microseconds,omitempty"`
 	// Stay holds the slots that do not move because of a large key.
 	Stay []stayingSlot `json:"slots_that_stay,omitempty"`
 	// Applied reports the executed part of the plan. It is nil if there was
@@ -89,7 +88,7 @@ func (r *Report) appliedData() human.Cell {
 
 // describe returns a sentence on the moved slots and their effect.
 func (a *Applied) describe(r *Report) string {
-	by := strings.Join(r.BalancedBy, " and ")
+	by := r.By()
 	worst := 0.0
 	for _, name := range r.BalancedBy {
 		worst = max(worst, a.After[name])

@@ -33,6 +33,7 @@ type Options struct {
 	Observed       *Observed // nil: nothing is known of the recorded servers
 	Refusals       *Refusals // nil: there is no sign of any
 	OwnBytes       int64     // the maxmemory of each recorded server; 0: none, or unknown
+	ReplicaReads   bool      // the traffic has reads that replicas served
 	Survivors      bool      // the dump has only those keys of the traffic that eviction had left at its end
 	Unmodelled     string    // the product of the recorded servers, if the model is not of it
 	UsualBaseBytes int64     // what a node uses without keys, unless more is known

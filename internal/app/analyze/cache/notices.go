@@ -44,6 +44,7 @@ var (
 	wouldRefuse    = notice.Define("would_refuse_writes", notice.Warning)
 	steepCurve     = notice.Define("steep_curve", notice.Warning, metricHits)
 	unevenNodes    = notice.Define("nodes_evict_unevenly", notice.Warning, metricHits)
+	replicaReads   = notice.Define("reads_on_replicas", notice.Warning, metricHits)
 	drifting       = notice.Define("hit_ratio_drifts", notice.Warning, metricHits)
 )
 
@@ -54,6 +55,10 @@ func (r *Report) addNotices() {
 	if g := r.Traffic.Growth; g != nil && r.isNotable(g.Bytes) {
 		r.Notices.Addf(growing, "Collections without an expiry, mostly %s, grow by %s in the %s of the traffic. "+
 			"If they go on growing, the same memory gives fewer hits later.", report.Printable(g.Pattern), human.Bytes(g.Bytes), human.Seconds(r.Traffic.Seconds))
+	}
+	if r.options.ReplicaReads {
+		r.Notices.Addf(replicaReads, "Replicas serve some of the reads. The model counts these as uses of a key, but a primary evicts "+
+			"without knowing of them, so a full cache may have fewer hits.")
 	}
 	if r.confirmed() && len(r.Answers) > 0 {
 		r.Notices.Add(r.noticesOfAnswer(&r.Answers[0])...)

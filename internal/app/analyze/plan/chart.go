@@ -15,7 +15,7 @@ import (
 // by a measure, and their owners before.
 func (r *Report) slotChart(s *keyset.Summary, m Measure, loads []float64) plot.Slots {
 	c := plot.Slots{
-		Title:        "Slots and nodes by " + m.String() + ", before and after",
+		Title:        "Slots and nodes by " + r.title(m.String()) + ", before and after",
 		Measure:      m.String(),
 		InBytes:      m == Bytes,
 		Loads:        loads,

@@ -41,7 +41,7 @@ func (r *Report) ownNotices() (found notice.List) {
 	if r.Stopped {
 		found.Addf(searchStopped, "The search ended early: this is the best plan that was found so far.")
 	}
-	if !r.Within && !r.withinNoise() {
+	if !r.Within && !r.isCancelled() {
 		found.Addf(beyondTolerance, "No distribution within %s was found. The bound applies only to plans within the tolerance.", percentOver(r.Tolerance))
 	}
 	if r.Overrun > 0 {

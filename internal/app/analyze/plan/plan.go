@@ -51,6 +51,8 @@ type Options struct {
 	RoundTrip time.Duration // to the cluster; 0: it is nearby, or not running
 
 	Stop <-chan struct{} // ends the search early; may be nil
+
+	LacksReads bool // a replica has served reads that the inputs lack
 }
 
 // Measure is a quantity that a plan can balance: a keyset.Measure, or the

@@ -45,6 +45,10 @@ type Report struct {
 	// OpsSample is set if the plan balances recorded requests. The ops after the plan
 	// are then those of the requests that it has not seen, scaled to all.
 	OpsSample *OpsSample `json:"ops_sample,omitempty"`
+	// OpsAre names what running servers have counted in place of requests.
+	OpsAre string `json:"ops_are,omitempty"`
+	// Withheld is the reason why the ops must not move a slot.
+	Withheld string `json:"plan_withheld,omitempty"`
 	// LongestOpen is nil unless a slot would be open for a notable time.
 	LongestOpen *openslot.Estimate `json:"longest_open_slot,omitempty"`
 
@@ -179,15 +183,23 @@ type planSpan struct {
 
 // New searches for a plan, and returns the report on it.
 func New(o *Options, s *keyset.Summary) (*Report, error) {
+	withheld := o.whyNoPlan(s)
+	if withheld != "" && o.Add+len(o.Remove) > 0 {
+		return nil, noPlanError(withheld)
+	}
 	t := o.traffic(s)
 	p := o.problem(s, t, o.Add, o.Remove)
 	found, err := o.search(p, t)
 	if err != nil {
 		return nil, err
 	}
+	if withheld != "" {
+		found.Plan = found.Before
+		found.Whole = found.Before
+	}
 	var sample *OpsSample
 	if t != nil {
-		sample = o.score(t, found)
+		sample = o.score(t, found, withheld != "")
 	}
 	r := &Report{
 		Totals:      report.TotalsOf(s),
@@ -201,6 +213,8 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 		Within:      found.Within() || o.isPrescribed(),
 		Stopped:     found.Stopped,
 		OpsSample:   sample,
+		OpsAre:      s.OpsAre(),
+		Withheld:    withheld,
 		costUnknown: t != nil && t.keysAreLogged,
 		Bound:       found.Bound,
 		Gap:         found.Gap(),
@@ -257,18 +271,23 @@ func (r *Report) addLimits(o *Options, all *rebalance.Problem, s *keyset.Summary
 		}
 	}
 	for i, floor := range found.Floors {
-		if p.GiantTolerance > 0 && floor.Imbalance > 1+o.Tolerance && !r.withinNoise() {
+		if p.GiantTolerance > 0 && floor.Imbalance > 1+o.Tolerance && !r.isCancelled() {
 			r.Spared = max(r.Spared, found.Problem.SlotsToFloor(found.Plan, floor))
 		}
 		m := o.balanced()[i]
 		r.Floors = append(r.Floors, newPlanFloor(m, all.Floor(int(m)), all.Loads, s))
 	}
-	if r.withinNoise() {
+	if r.isCancelled() {
 		r.Tolerance = o.Tolerance
 		r.Tightened = false
+	}
+	if r.withinNoise() {
 		r.Within = r.OpsSample.Before.Low <= found.Floors[slices.Index(o.balanced(), Ops)].Imbalance*(1+o.Tolerance)
 	}
 }
+
+// isCancelled reports whether no slot moves, whatever the search has found.
+func (r *Report) isCancelled() bool { return r.withinNoise() || r.Withheld != "" }
 
 // withinNoise reports whether no slot moves because a recording is too short to show a gain.
 func (r *Report) withinNoise() bool { return r.OpsSample != nil && r.OpsSample.WithinNoise }
@@ -422,7 +441,7 @@ func (r *Report) addSchedule(o *Options, loads [][]float64) error {
 
 // ToleranceError returns an error if the plan exceeds the tolerance.
 func (r *Report) ToleranceError(o *Options) error {
-	if r.Within || r.withinNoise() {
+	if r.Within || r.isCancelled() {
 		return nil
 	}
 	return fmt.Errorf("no plan within %s was found: the slot skew ends at %s",

@@ -17,6 +17,7 @@ type traffic struct {
 	*rebalance.Sample
 	estimate      []float64 // the requests that each slot can expect
 	seconds       float64   // the length of the recording; 0 if it is unknown
+	opsAre        string    // see keyset.Summary.OpsAre
 	byTime        bool      // see keyset.Summary.OpsInThirds
 	keysAreLogged bool      // the inputs name only requested keys, so the costs of slots are unknown
 }
@@ -30,6 +31,7 @@ func (o *Options) traffic(s *keyset.Summary) *traffic {
 	}
 	thirds, byTime := s.OpsInThirds(slot.Count(o.Slots))
 	t := &traffic{Sample: rebalance.NewSample(thirds), seconds: s.Counted.Seconds(), byTime: byTime, keysAreLogged: s.KeysAreLogged()}
+	t.opsAre = s.OpsAre()
 	var keys []float64
 	if !t.keysAreLogged {
 		keys = Loads(s, slot.Count(o.Slots))[Keys]
@@ -62,7 +64,8 @@ type OpsSample struct {
 	NeededRequests float64 `json:"needed_requests,omitempty"`
 	NeededSeconds  float64 `json:"needed_seconds,omitempty"`
 
-	vague bool // slots move, but the result may be notably less even than the plan aims for
+	opsAre string
+	vague  bool // slots move, but the result may be notably less even than the plan aims for
 }
 
 // notableGain is the smallest gain for which a longer recording is advised.
@@ -74,12 +77,13 @@ const vagueFactor = 1.15
 
 // score judges a plan by the requests that it has not seen. If they cannot show that
 // it gains anything, and no slot has to move for another reason, it cancels the plan.
-func (o *Options) score(t *traffic, found *rebalance.Result) *OpsSample {
+func (o *Options) score(t *traffic, found *rebalance.Result, withheld bool) *OpsSample {
 	p := found.Problem
 	s := &OpsSample{
 		Requests:    t.Requests(),
 		Seconds:     t.seconds,
 		HeldOut:     t.HeldOutRequests(),
+		opsAre:      t.opsAre,
 		SplitByTime: t.byTime,
 		Before:      t.Imbalance(p, p.Before),
 	}
@@ -88,6 +92,7 @@ func (o *Options) score(t *traffic, found *rebalance.Result) *OpsSample {
 	expected := found.Before.Imbalance[ops] - found.Plan.Imbalance[ops]
 	gain, deviation := t.Gain(p, t.estimate, found.Plan.After)
 	switch {
+	case withheld:
 	case found.Plan.Slots == 0:
 		s.WithinNoise = o.isWithin(found, ops) && s.Before.High > best*(1+o.Tolerance) && best <= 1+o.Tolerance
 		deviation = (s.Before.High - s.Before.Estimate) / 2 * math.Sqrt(s.Requests/max(s.HeldOut, 1))
@@ -139,10 +144,18 @@ func FormatInterval(in rebalance.Interval) string {
 	return fmt.Sprintf("%.2f to %.2f", math.Floor(100*in.Low)/100, math.Ceil(100*in.High)/100)
 }
 
+// count formats a number of requests, or of what the servers have counted in their place.
+func (s *OpsSample) count(n float64) string {
+	if s.opsAre != "" {
+		return human.Count(int64(n)) + " " + s.opsAre
+	}
+	return human.Counted(int64(n), "request")
+}
+
 // noMove says why no slot moves, and what would settle the question.
-func (s *OpsSample) noMove() []human.Line {
-	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The slot skew by ops is %s "+
-		"(95 %% interval).", human.Counted(int64(s.Requests), "request"), FormatInterval(s.Before)))
+func (s *OpsSample) noMove(by string) []human.Line {
+	return human.Say(fmt.Sprintf("No slot moves: among %s, a gain would be within the noise. The slot skew by %s is %s "+
+		"(95 %% interval).", s.count(s.Requests), by, FormatInterval(s.Before)))
 }
 
 // recordLonger names the ways to get more requests.
@@ -150,7 +163,7 @@ const recordLonger = "record for longer, or raise --monitor or --count-for"
 
 // tooFew says how long a recording must be to show a gain.
 func (s *OpsSample) tooFew() notice.Notice {
-	needed := human.Counted(int64(s.NeededRequests), "request")
+	needed := s.count(s.NeededRequests)
 	if s.NeededSeconds > 0 {
 		needed = fmt.Sprintf("%s (%s)", human.Seconds(s.NeededSeconds), needed)
 	}
@@ -164,7 +177,7 @@ func (s *OpsSample) method() string {
 		third = "the last third"
 	}
 	return fmt.Sprintf("The ops afterwards, and their 95 %% interval, come from %s of the %s, which the plan has not seen.",
-		third, human.Counted(int64(s.Requests), "request"))
+		third, s.count(s.Requests))
 }
 
 // Remeasured notes the requests of each slot after the moves, in three parts, and returns

@@ -102,10 +102,12 @@ const notEmptied = "A node that is to leave keeps slots that must stay."
 
 // summary says what the plan moves, and what that achieves.
 func (r *Report) summary() []human.Line {
-	by := strings.Join(r.BalancedBy, " and ")
+	by := r.By()
 	switch {
+	case r.Withheld != "":
+		return human.Say(fmt.Sprintf("The slot skew by %s is %s now. No slot moves, because %s.", by, FormatRatio(r.Before.Worst()), r.Withheld))
 	case r.withinNoise():
-		return r.OpsSample.noMove()
+		return r.OpsSample.noMove(r.title(Ops.String()))
 	case r.Plan.SlotsMoved == 0 && r.prescribed && !r.byCount:
 		return human.Say("No slot of the plan is left to move.")
 	case r.Plan.SlotsMoved == 0 && r.Plan.Worst() < 0:
@@ -165,7 +167,7 @@ func (r *Report) promised() rebalance.Interval {
 func (r *Report) Remarks() (lines []human.Line) {
 	say := func(format string, args ...any) { lines = append(lines, human.Say(fmt.Sprintf(format, args...))...) }
 	for _, f := range r.Floors {
-		if text := f.describe(); text != "" {
+		if text := f.describe(r.title(f.By)); text != "" {
 			say("%s", text)
 		}
 	}
@@ -237,11 +239,11 @@ func amountOf(cost float64, unit string) string {
 const minReportedFloor = 1.001
 
 // describe returns a sentence on the floor, or "" if the floor does not matter.
-func (f *planFloor) describe() string {
+func (f *planFloor) describe(by string) string {
 	if f.Together == 0 || f.Imbalance < minReportedFloor {
 		return ""
 	}
-	text := fmt.Sprintf("No distribution brings the slot skew by %s below %s", f.By, human.Ratio(f.Imbalance))
+	text := fmt.Sprintf("No distribution brings the slot skew by %s below %s", by, human.Ratio(f.Imbalance))
 	switch {
 	case f.Together > 1 && f.By == Slots.String():
 		return text + ", because slots cannot be divided."
@@ -296,7 +298,7 @@ func (r *Report) comparison() human.Section {
 	add("slots moved", func(o *Outcome) string { return human.Count(o.SlotsMoved) })
 	add("slot ranges", func(o *Outcome) string { return human.Count(o.Ranges) })
 	for _, m := range r.contained {
-		add("slot skew by "+m.String(), func(o *Outcome) string { return FormatRatio(o.Imbalance[m.String()]) })
+		add("slot skew by "+r.title(m.String()), func(o *Outcome) string { return FormatRatio(o.Imbalance[m.String()]) })
 	}
 	notes := []human.Line{human.Item("slot skew: the load of the fullest node, divided by its fair share")}
 	if r.measured != nil {
@@ -334,7 +336,7 @@ func (r *Report) nodesSection() human.Section {
 	if r.Nodes[0].File != "" {
 		place = "file"
 	}
-	t := human.NewTable("node", place, "slots", first, "× fair share").Numbers(0).Texts(1).Named("nodes")
+	t := human.NewTable("node", place, "slots", r.title(first), "× fair share").Numbers(0).Texts(1).Named("nodes")
 	for _, n := range r.Nodes {
 		t.PutHidden(r.nodeData(&n)...)
 	}
@@ -378,7 +380,7 @@ func (n *planNode) name() string { return cmp.Or(n.Addr, n.File, strconv.Itoa(n.
 // otherLoadsSection shows the measures for which nodesSection has no room.
 func (r *Report) otherLoadsSection() human.Section {
 	others := slices.DeleteFunc([]string{Keys.String(), Bytes.String(), Ops.String()}, func(m string) bool { return m == r.BalancedBy[0] })
-	t := human.NewTable(append([]string{"node"}, others...)...).Numbers(0)
+	t := human.NewTable(append([]string{"node"}, lists.Map(others, r.title)...)...).Numbers(0)
 	for _, n := range r.shownNodes() {
 		loads := r.loadsOf(&n)
 		t.Add(append([]string{strconv.Itoa(n.Node)}, lists.Map(others, func(m string) string { return loads[m] })...)...)

@@ -77,6 +77,9 @@ type WhatIfReport struct {
 // current nodes. For a larger cluster it adds nodes, and for a smaller one it
 // removes the last ones. If ctx ends, the report has the sizes until then.
 func WhatIf(ctx context.Context, o *Options, s *keyset.Summary, least, most int) (*WhatIfReport, error) {
+	if why := o.whyNoPlan(s); why != "" {
+		return nil, noPlanError(why)
+	}
 	r := &WhatIfReport{From: o.Nodes, BalancedBy: lists.Map(o.balanced(), Measure.String), CostUnit: costMeasure(s).String()}
 	r.Limits = o.limits(s, most)
 	r.Notices = report.NoticesOf(s)
@@ -94,7 +97,7 @@ func WhatIf(ctx context.Context, o *Options, s *keyset.Summary, least, most int)
 		}
 		var sample *OpsSample
 		if t != nil {
-			sample = o.score(t, found)
+			sample = o.score(t, found, false)
 			found.Plan.Imbalance[slices.Index(o.balanced(), Ops)] = sample.After.Estimate
 		}
 		row := whatIfRow{

@@ -41,3 +41,17 @@ func clientsCost(l *tap.Log, dump *snapshot) traffic.Cost {
 	}
 	return c
 }
+
+// replicaCost returns what a replica's own clients caused during a log with some lines. Its counters
+// include the replication stream.
+func replicaCost(l *tap.Log, lines int64) traffic.Cost {
+	c := clientsCost(l, nil)
+	c.Commands = lines
+	c.SocketReads = -1
+	const stream = "total_net_repl_input_bytes"
+	before, after := serverinfo.Parse(l.Before).Int(stream), serverinfo.Parse(l.After).Int(stream)
+	if c.BytesIn -= after - before; c.BytesIn < 0 || before < 0 || after < before {
+		c.BytesIn = -1
+	}
+	return c
+}

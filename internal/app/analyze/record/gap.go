@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -96,19 +95,9 @@ func (n *node) closeGap(s *snapshot) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	path := filepath.Join(n.files.dir, n.Log)
-	log, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	err = n.files.fill(n.Log+".new", func(out *bufio.Writer) error {
+	return n.rewriteLog(func(out *bufio.Writer, log *os.File) error {
 		_, _ = out.Write(lines) // the writer keeps its error
 		_, err := io.Copy(out, log)
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
 }

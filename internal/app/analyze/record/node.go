@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -29,6 +31,7 @@ type node struct {
 	allowEviction bool
 
 	monitor   *tap.Monitor
+	replicas  []*tap.Replica    // those that are watched
 	info      serverinfo.Info   // before the recording
 	scripts   map[string]string // by SHA1
 	libraries []string
@@ -68,6 +71,10 @@ func (n *node) record(ctx context.Context, keys string, began func()) error {
 	if ctx.Err() != nil {
 		return errors.New("interrupted before the log began, so nothing is saved")
 	}
+	logging, stop := context.WithCancel(ctx)
+	awaitReplicas := n.beginReplicas(logging)
+	defer awaitReplicas()
+	defer stop()
 	l, err := n.monitor.Begin()
 	if err != nil {
 		return err
@@ -77,24 +84,16 @@ func (n *node) record(ctx context.Context, keys string, began func()) error {
 		dump.logBegan <- l.Before
 	}
 	n.Log = n.name + ".log"
-	err = n.files.fill(n.Log, func(out *bufio.Writer) error {
-		return l.Read(ctx, func(line []byte) error {
-			_, err := out.Write(line)
-			return err
-		})
-	})
+	_, err = n.saveLog(ctx, n.Log, l)
 	n.monitor.Close() // each connection takes memory of the server
 	if err != nil {
 		return err
 	}
-	for _, found := range l.Notices(recording.CutOff) {
-		found.Text += "."
-		if found.Code == recording.CutOff.Code && n.info["cluster_enabled"] == "1" {
-			found.Text += " Its share of the cluster's requests may seem too small."
-		}
-		n.notices.Add(found)
-	}
+	n.addNotices(l)
 	if err := n.saveCounters(l, dump); err != nil {
+		return err
+	}
+	if err := n.addReplicas(l, awaitReplicas()); err != nil {
 		return err
 	}
 	n.describe(context.WithoutCancel(ctx), serverinfo.Parse(l.Before))
@@ -112,6 +111,42 @@ func (n *node) record(ctx context.Context, keys string, began func()) error {
 		return err
 	}
 	return n.closeGap(dump) // after followUp has counted the requests that the counters cover
+}
+
+// saveLog reads a log into a file.
+func (n *node) saveLog(ctx context.Context, name string, l *tap.Log) (lines int64, err error) {
+	err = n.files.fill(name, func(out *bufio.Writer) error {
+		return l.Read(ctx, func(line []byte) error {
+			lines++
+			_, err := out.Write(line)
+			return err
+		})
+	})
+	return lines, err
+}
+
+// rewriteLog replaces the node's log by what content makes of it.
+func (n *node) rewriteLog(content func(out *bufio.Writer, log *os.File) error) error {
+	path := filepath.Join(n.files.dir, n.Log)
+	log, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	if err := n.files.fill(n.Log+".new", func(out *bufio.Writer) error { return content(out, log) }); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
+}
+
+func (n *node) addNotices(l *tap.Log) {
+	for _, found := range l.Notices(recording.CutOff) {
+		found.Text += "."
+		if found.Code == recording.CutOff.Code && n.info["cluster_enabled"] == "1" {
+			found.Text += " Its share of the cluster's requests may seem too small."
+		}
+		n.notices.Add(found)
+	}
 }
 
 // saveCounters keeps what the server said at both ends of the log.

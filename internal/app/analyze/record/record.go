@@ -7,7 +7,7 @@
 //
 // A server sends +FULLRESYNC when it takes its snapshot, so the log has no command whose
 // effect is in the RDB file. The writes of the round trip in between are taken from the
-// replication stream, up to the offset in INFO.
+// replication stream, up to the offset in INFO. Replicas that serve reads get a Monitor too.
 package record
 
 import (
@@ -95,11 +95,10 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 	var losses impact.Meter
 	defer losses.End()
 	byIndex := make([]*node, len(t.Nodes))
+	monitors := make([]*tap.Monitor, len(t.Nodes))
 	defer func() {
-		for _, n := range byIndex {
-			if n != nil {
-				n.monitor.Close()
-			}
+		for _, m := range monitors {
+			m.Close()
 		}
 	}()
 	err = o.Cluster.EachNode(ctx, t, func(i int, options redisclient.Options) (err error) {
@@ -111,7 +110,9 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 		n.Slots = strings.Join(lists.Map(t.Owned(i), slot.Range.String), " ")
 		byIndex[i] = n
 		losses.WatchAt(ctx, options)
-		return n.check(ctx, monitor)
+		err = n.check(ctx, monitor)
+		monitors[i] = n.monitor
+		return err
 	})
 	if err != nil {
 		return nil, err
@@ -124,6 +125,13 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 		return nil, err
 	}
 	defer o.Watch.Begin(live.Step("waiting for the snapshots to begin"))()
+	replicas := tap.FindReplicas(ctx, o.Cluster, t)
+	replicas.Watch(ctx, t, monitors, monitor)
+	defer replicas.Close()
+	for _, replica := range replicas.Watched() {
+		n := byIndex[replica.Primary]
+		n.replicas = append(n.replicas, replica)
+	}
 	began := sync.OnceFunc(func() { o.Watch.Begin(live.Timed("recording", o.Duration)) })
 	err = o.Cluster.EachNode(ctx, t, func(i int, _ redisclient.Options) error {
 		if byIndex[i] == nil {
@@ -135,6 +143,10 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 		return nil, err
 	}
 	r.Notices = losses.Notices("the recording")
+	for _, found := range replicas.Notices(ctx) {
+		found.Text += "."
+		r.Notices.Add(found)
+	}
 	if r.Cluster {
 		r.Topology = "topology.txt"
 		err = files.write(r.Topology, topologyText(t))

@@ -51,7 +51,7 @@ func NoticesOf(s *keyset.Summary) notice.List {
 	if s.Sampled {
 		all.Add(SizesSampled.New(describeSample(s)))
 	}
-	if s.OpsAreMicros {
+	if s.OpsAreMicros && s.Counted == 0 {
 		all.Addf(opsAreTime, "Here, ops are not requests but CPU time in microseconds, by which a hot key with cheap commands looks light. "+
 			"To count requests, name the running cluster, with --monitor 10s.")
 	}

@@ -3,6 +3,7 @@ package staging
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -34,6 +35,7 @@ type Application struct {
 	t      testing.TB
 	end    func()
 	rounds atomic.Int64
+	hot    atomic.Bool
 
 	// Only the application's goroutine uses these, until it has ended.
 	primaries, replicas client
@@ -44,10 +46,11 @@ type Application struct {
 // startApplication starts the application on primaries and as many replicas.
 func startApplication(t testing.TB, addrs []string, isCluster bool) *Application {
 	shards := len(addrs) / 2
+	sent := make([]atomic.Int64, shards)
 	a := &Application{
 		t:            t,
-		primaries:    client{addrs: addrs[:shards], conns: map[string]*resp.Client{}},
-		replicas:     client{addrs: addrs[shards:], conns: map[string]*resp.Client{}, readOnly: isCluster},
+		primaries:    client{addrs: addrs[:shards], sent: sent, conns: map[string]*resp.Client{}},
+		replicas:     client{addrs: addrs[shards:], sent: sent, conns: map[string]*resp.Client{}, readOnly: isCluster},
 		acknowledged: map[string]int64{},
 		account:      Account{Errors: map[string]int{}},
 	}
@@ -61,6 +64,22 @@ func startApplication(t testing.TB, addrs []string, isCluster bool) *Application
 
 // Rounds returns how often the application has sent each of its kinds of requests.
 func (a *Application) Rounds() int64 { return a.rounds.Load() }
+
+// Requests returns how many commands, scripts and transactions the application has sent to each
+// shard, by the owners at the start.
+func (a *Application) Requests() (byShard []int64) {
+	for i := range a.primaries.sent {
+		byShard = append(byShard, a.primaries.sent[i].Load())
+	}
+	return byShard
+}
+
+// AddHotSpots makes the requests lopsided. Each round then also sends one MGET of many keys to
+// the first primary, and many reads to the last replica.
+func (a *Application) AddHotSpots() {
+	a.hot.Store(true)
+	a.AwaitRounds(1)
+}
 
 // AwaitRounds waits until the application has begun and ended n more rounds.
 func (a *Application) AwaitRounds(n int64) {
@@ -80,6 +99,9 @@ func (a *Application) run(ctx context.Context) error {
 	defer a.replicas.close()
 	for i := 0; await.Pause(ctx, roundPause) == nil; i++ {
 		a.round(i)
+		if a.hot.Load() {
+			a.hotSpots()
+		}
 		a.rounds.Add(1)
 	}
 	for _, key := range appKeys() {
@@ -104,6 +126,17 @@ func (a *Application) round(i int) {
 	// The value proves nothing: a replica reports a key as missing once it has left an open slot.
 	_, err := a.replicas.do(page(i), []string{"GET", page(i)})
 	a.succeeded(err)
+}
+
+func (a *Application) hotSpots() {
+	const keys, reads = 20, 10
+	wide := pagesOn(0, 1)
+	_, err := a.primaries.do(wide[0], append([]string{"MGET"}, slices.Repeat(wide, keys)...))
+	a.succeeded(err)
+	for _, key := range pagesOn(2, reads) {
+		_, err := a.replicas.do(key, []string{"GET", key})
+		a.succeeded(err)
+	}
 }
 
 // request sends commands that add 0 or 1 to some keys and return their values. It reports whether

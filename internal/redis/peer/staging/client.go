@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"slotbench/internal/redis/resp"
 )
@@ -15,14 +16,17 @@ const maxRedirects = 16
 // client is the application's cluster client. It follows redirects, and repeats nothing else, so
 // that the account has every error. It keeps no map of slots, and starts where a key was at first.
 type client struct {
-	addrs    []string // a node of each shard
-	readOnly bool     // its connections send READONLY
+	addrs    []string       // a node of each shard
+	sent     []atomic.Int64 // requests by shard
+	readOnly bool           // its connections send READONLY
 	conns    map[string]*resp.Client
 }
 
 // do sends commands to the node that has a key, and returns the last reply or the first error.
 func (c *client) do(key string, commands ...[]string) (resp.Value, error) {
-	addr := c.addrs[shardOf(key, len(c.addrs))]
+	shard := shardOf(key, len(c.addrs))
+	c.sent[shard].Add(1)
+	addr := c.addrs[shard]
 	var asking [][]string
 	for range maxRedirects {
 		reply, err := c.send(addr, slices.Concat(asking, commands))

@@ -51,6 +51,16 @@ func shardOf(key string, primaries int) int {
 	return int(slot.Of([]byte(key))) * primaries / int(slot.DefaultCount)
 }
 
+// pagesOn returns the first pages on one of three primaries.
+func pagesOn(shard, count int) (keys []string) {
+	for i := 0; len(keys) < count; i++ {
+		if shardOf(page(i), 3) == shard {
+			keys = append(keys, page(i))
+		}
+	}
+	return keys
+}
+
 // contents returns the commands that create the keys.
 func contents() (commands [][]string) {
 	for i := 0; len(commands) < reports; i++ {
