@@ -172,3 +172,16 @@ func TestOwnCountersNeedNoMonitor(t *testing.T) {
 		t.Errorf("%d requests in %s, %v; want 21", s.Ops, s.Counted, err)
 	}
 }
+
+func TestHotChannelIsNamed(t *testing.T) {
+	var log strings.Builder
+	for i := range 1500 {
+		fmt.Fprintf(&log, "%d.0 [0 a:1] \"GET\" \"user:%[1]d\"\n%[1]d.5 [0 a:1] \"SPUBLISH\" \"news\" \"text\"\n", 1700000000+i)
+	}
+	for command, want := range map[string]bool{"keys": true, "plan": true, "top": false} {
+		text, _ := analyzeOK(t, log.String(), command, "-", "--by", "ops")
+		if strings.Contains(text, "the channel news") != want || strings.Contains(text, "news") != want {
+			t.Errorf("%s: %s", command, text)
+		}
+	}
+}

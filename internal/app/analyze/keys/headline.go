@@ -33,8 +33,8 @@ func (r *Report) counted(m keyset.Measure) string {
 		return m.String()
 	case r.OpsAreMicros:
 		return "CPU time"
-	case r.SlotsOnly: // each product counts something else
-		return "operations"
+	case r.SlotsOnly && r.LoggedRequests == 0: // Dragonfly's statistics
+		return "hits and writes"
 	}
 	return "requests"
 }

@@ -266,7 +266,7 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 		r.Patterns = patterns.Leaves(r.Prefixes.Tree, "")
 	}
 	if r.Prefixes == nil {
-		r.Patterns = []report.Pattern{{Pattern: "*", Keys: r.Keys, Bytes: r.Bytes, Ops: r.Ops}}
+		r.Patterns = []report.Pattern{{Pattern: "*", Keys: r.Keys, Bytes: r.Bytes, Ops: s.KeyOps()}}
 	} else if len(r.Patterns) == 0 {
 		r.Patterns = []report.Pattern{{Pattern: r.Prefixes.Prefix}}
 	}

@@ -10,7 +10,7 @@ import (
 
 // largestUnit is the key or hash tag with the most load on a node or thread. It is a fact, and need not explain the skew.
 type largestUnit struct {
-	Kind  string  `json:"kind"` // key or tag
+	Kind  string  `json:"kind"` // key, channel or tag
 	Name  string  `json:"name"`
 	Share float64 `json:"share"` // of the load of its node or thread
 }
@@ -25,7 +25,7 @@ func largestOf(sorted []unit, nodeLoad uint64) *largestUnit {
 	if u.tag != nil {
 		return &largestUnit{"tag", tagName(u.tag), share}
 	}
-	return &largestUnit{"key", keyName(u.key), share}
+	return &largestUnit{u.key.Noun(), keyName(u.key), share}
 }
 
 // data returns the columns of csv-table, which are empty if l is nil.

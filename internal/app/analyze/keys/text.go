@@ -94,7 +94,7 @@ const notableExpiredShare = 0.01
 // keys, of those that never expire and of idle ones, and the servers' own figure.
 func (r *Report) lead() []human.Line {
 	lines := slices.Concat(r.skewLead(), busiestNode(r.Efforts), human.Say(r.describeAll()), r.tagsLead())
-	if r.HasOps && r.LoggedOps == 0 && !r.OpsAreMicros {
+	if r.HasOps && r.LoggedRequests == 0 && !r.OpsAreMicros {
 		lines = append(lines, human.Say("They get "+human.Counted(r.Ops, "operation")+".")...)
 	}
 	if v := r.Values; v != nil {

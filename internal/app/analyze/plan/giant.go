@@ -18,6 +18,8 @@ type Giant struct {
 	Tag      string    `json:"tag,omitempty"`       // its heaviest hash tag
 	TagShare float64   `json:"tag_share,omitempty"` // Tag's share of Load (a lower bound)
 	Key      string    `json:"key,omitempty"`       // the key that has most of Load
+
+	noun string // "key", or "channel" if Key is one
 }
 
 // GiantIn describes a slot. loads holds the load of every slot by the measure m.
@@ -36,6 +38,7 @@ func GiantIn(s *keyset.Summary, m Measure, loads []float64, at slot.Slot) Giant 
 	}
 	for _, k := range s.Heavy.By(by) {
 		if count.FromCRC(k.ID.CRC()) == at && !k.Unnamed && 2*float64(k.Load(by)) > g.Load {
+			g.noun = k.Noun()
 			g.Key = report.Printable(k.Text)
 		}
 	}
@@ -49,7 +52,7 @@ const leastCause = 0.25
 func (g *Giant) Cause() string {
 	switch {
 	case g.Key != "":
-		return fmt.Sprintf("Most of that is the key %s.", report.Shorten(g.Key))
+		return fmt.Sprintf("Most of that is the %s %s.", g.noun, report.Shorten(g.Key))
 	case g.TagShare >= leastCause:
 		return fmt.Sprintf("Hash tag {%s} has %s of that.", report.Shorten(g.Tag), human.Percent(g.TagShare))
 	}

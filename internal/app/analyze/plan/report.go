@@ -129,6 +129,7 @@ type planFloor struct {
 	Tag       string      `json:"tag,omitempty"`       // the heaviest hash tag in the first of the slots
 	TagShare  float64     `json:"tag_share,omitempty"` // Tag's share of that slot's load (a lower bound)
 	Key       string      `json:"key,omitempty"`       // the key that has most of that slot's load
+	noun      string      // as in Giant
 	nameless  bool        // the inputs contain slot statistics, without keys and tags
 }
 
@@ -412,6 +413,7 @@ func newPlanFloor(m Measure, floor rebalance.Floor, loads [][]float64, s *keyset
 	f.Tag = giant.Tag
 	f.TagShare = giant.TagShare
 	f.Key = giant.Key
+	f.noun = giant.noun
 	return f
 }
 

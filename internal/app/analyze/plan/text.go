@@ -255,7 +255,7 @@ func (f *planFloor) describe(by string) string {
 		return text + fmt.Sprintf(", and hash tag {%s} holds %s of that.", report.Shorten(f.Tag), human.Percent(f.TagShare))
 	}
 	if f.Key != "" {
-		return text + fmt.Sprintf(", and most of that is the key %s.", report.Shorten(f.Key))
+		return text + fmt.Sprintf(", and most of that is the %s %s.", f.noun, report.Shorten(f.Key))
 	}
 	if f.nameless {
 		return text + "."
