@@ -36,7 +36,7 @@ func TestSeveralSystemsInOneChart(t *testing.T) {
 		t.Fatal(err)
 	}
 	sections := found.(*Report).Document().Sections
-	chart, all := sections[0].Charts[0].(plot.Curves), sections[1].Charts[0].(plot.Curves)
+	chart, all := sections[1].Charts[0].(plot.Curves), sections[2].Charts[0].(plot.Curves)
 	if len(chart.Lines) != 4 || len(all.Lines) != 12 || chart.Limits[0].At != 2000 ||
 		chart.Marks[2].At != 3000 || chart.Marks[3].At != 1500 {
 		t.Fatalf("want two curves of each system, the objective at 2000 µs, and their capacities: %+v", chart)
