@@ -187,12 +187,12 @@ func buildMetrics() []*Metric {
 				}
 			}),
 		[]*Metric{
-			{Name: "cpu", Title: "server CPU", Unit: gate.CPUMicros, Help: "CPU time of the servers per operation", value: serverCPU,
+			{Name: "cpu", Title: "server CPU", Unit: gate.CPUMicros, Help: "CPU time of the servers per operation", value: serverCPU, whyNone: whyNoCPU,
 				Place: RepeatedRow, column: "cpu_per_op_us", Meaning: "Server CPU is the CPU time that the servers take for an operation."},
 			{Name: "cpu.used", Title: "CPUs used", Unit: gate.Ratio, Higher: true, Help: "CPUs that the servers kept busy at their peak",
-				Place: MainRow, column: "server_cpus", Hidden: true, value: cpusUsed, follows: "capacity", whyNone: because(needsCores)},
+				Place: MainRow, column: "server_cpus", Hidden: true, value: cpusUsed, follows: "capacity", whyNone: whyNoPeakCPU},
 			{Name: "cpu.throughput", Title: "per CPU second", Unit: gate.PerSecond, Higher: true, Help: "operations per CPU second at the peak",
-				Place: MainRow, column: "ops_per_cpu_s", Hidden: true, value: throughputPerCPU, follows: "capacity", whyNone: because(needsCores)},
+				Place: MainRow, column: "ops_per_cpu_s", Hidden: true, value: throughputPerCPU, follows: "capacity", whyNone: whyNoPeakCPU},
 			{Name: "memory", Title: "server memory", Unit: gate.Bytes, Help: "resident memory of all servers", value: memory, Place: RepeatedRow},
 			{Name: "memory.key", Title: "memory per key", Unit: gate.Bytes, Help: "memory gained per key gained", value: memoryPerKey, Place: NoRow},
 			{Name: "capacity", Title: "peak throughput", Unit: gate.PerSecond, Higher: true, Help: "peak throughput, from the search for it", value: capacity,

@@ -44,3 +44,17 @@ func TestAPrefixPutsTheThreadSkewInDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestReadsOnReplicasHaveNoCPUTime(t *testing.T) {
+	for from, want := range map[string]bool{"": true, "replica": false, "any": false} {
+		rec := closedRecord()
+		rec.Config.Cores = 2
+		rec.Config.ReadFrom = from
+		rec.Nodes = []results.Node{{CPUSeconds: new(1.0)}}
+		for _, name := range []string{"cpu", "cpu.used", "cpu.throughput"} {
+			if _, known := Named(name).value(rec); known != want {
+				t.Errorf("with reads from %q, %s is known: %t", from, name, known)
+			}
+		}
+	}
+}

@@ -52,10 +52,18 @@ func serverCPU(r *results.Record) (float64, bool) {
 		}
 		seconds += *node.CPUSeconds
 	}
-	if r.Totals.Succeeded == 0 || seconds <= 0 {
+	if r.Totals.Succeeded == 0 || seconds <= 0 || whyNoCPU(r) != "" {
 		return 0, false
 	}
 	return seconds * 1e6 / float64(r.Totals.Succeeded), true
+}
+
+// whyNoCPU says why the CPU time of the nodes is not that of the run's operations, or returns "".
+func whyNoCPU(r *results.Record) string {
+	if r.Config.ReadFrom == "" {
+		return ""
+	}
+	return "replicas served reads, and only the CPU time of primaries is measured"
 }
 
 // memory returns the resident memory of all nodes at the end of the run, if
