@@ -15,9 +15,10 @@ type largestUnit struct {
 	Share float64 `json:"share"` // of the load of its node or thread
 }
 
-// largestOf describes the first of a node's sorted units. It returns nil if there is none.
-func largestOf(sorted []unit, nodeLoad uint64) *largestUnit {
-	if len(sorted) == 0 || sorted[0].load == 0 {
+// largestOf describes the first of a node's sorted units. It returns nil if there is none, or if a key
+// with up to the unknown load may be larger.
+func largestOf(sorted []unit, unknown, nodeLoad uint64) *largestUnit {
+	if len(sorted) == 0 || sorted[0].load < max(1, unknown) {
 		return nil
 	}
 	u := sorted[0]
