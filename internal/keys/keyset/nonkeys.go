@@ -31,9 +31,9 @@ var nonKeyPatterns = []nonKeyPattern{
 	{regexp.MustCompile(`^ *(?:- |\* |\d+[).] )`), nil, "items of a list: remove the bullets or numbers before the keys"},
 }
 
-// exportedDump matches a text that begins with hexkey,hexdump and perhaps a TTL. A DUMP ends with
+// exportedDump matches a text that begins with hexkey,hexdump and perhaps a TTL or a header. A DUMP ends with
 // two bytes of version and eight of checksum, unless it is so long that the text ends first.
-var exportedDump = regexp.MustCompile(`^"?[[:xdigit:]]+"?,"?[[:xdigit:]]{6,}` +
+var exportedDump = regexp.MustCompile(`^(?i:.*(?:dump|value).*\n)?"?[[:xdigit:]]+"?,"?[[:xdigit:]]{6,}` +
 	`(?:00[[:xdigit:]]{16}"?(?:,"?-?\d*"?)?\r?(?:\n|$)|[[:xdigit:]]{100}$)`)
 
 var typedCommand = regexp.MustCompile(`(?:^|[ /])(?:redis|valkey)-cli `)

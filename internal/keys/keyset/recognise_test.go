@@ -308,6 +308,7 @@ func TestForeignTexts(t *testing.T) {
 func TestLongForeignTexts(t *testing.T) {
 	const trailer = "0a00c1d2e3f405162738"
 	for _, c := range []struct{ line, want string }{
+		{"key,dump,ttl\r\n6b31,000178" + trailer + ",-1\r\n", "desktop client"},
 		{"6b31,000178" + trailer + ",-1\n", "desktop client"},
 		{"6b31,000178" + trailer + ",5000\r\n", "desktop client"},
 		{"6b31,000178" + trailer + "\n", "desktop client"},
