@@ -90,7 +90,7 @@ func (p *program) watchTraffic(ctx context.Context, o *cacheOptions, url string,
 	flaws := p.readTraffic(ctx, o, []string{"-"}, log, into)
 	_ = log.Close() // unblocks the recording if reading has failed
 	watching.Wait()
-	p.notices.Add(append(watched.Notices(), watched.Losses...)...)
+	p.notices.Add(slices.Concat(watched.Notices(), watched.Losses, watched.Unwatched)...)
 	name := keyset.Redacted(url)
 	switch {
 	case failure != nil && !errors.Is(failure, io.ErrClosedPipe):

@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/inventory"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
@@ -53,11 +54,16 @@ const maxOfKind = 2
 func firstOfEachKind(all notice.List) (notices notice.List) {
 	for _, kind := range []notice.Kind{
 		Overlap, DifferentTimes, MissingRequests, Duplicate, CommonTime, inventory.Ambiguous, inventory.MixedDates, inventory.OtherLayout, inventory.DatedByDump,
+		tap.ReadsMissing, tap.Unwatched,
 	} {
 		own := all.Of(kind)
 		if more := len(own) - maxOfKind; more > 0 {
 			own = own[:maxOfKind]
-			own[len(own)-1].Text += fmt.Sprintf(" The same holds for %s.", human.Counted(more, "more input"))
+			noun := "more input"
+			if kind.Code == tap.ReadsMissing.Code || kind.Code == tap.Unwatched.Code {
+				noun = "more replica"
+			}
+			own[len(own)-1].Text += fmt.Sprintf(" The same holds for %s.", human.Counted(more, noun))
 		}
 		notices = append(notices, own...)
 	}

@@ -66,6 +66,9 @@ func (w *worker) noteKeys(c *keyspec.Command, args [][]byte, db int, times uint6
 			key: args[k.Arg], db: db, times: times, kind: k.Kind, write: k.Effect.Has(keyspec.Writes), remove: k.Effect.Has(keyspec.Removes),
 		})
 	}
+	if c.Script() && len(w.found) == 0 {
+		w.sums.KeylessScripts += times
+	}
 	if c.Name == "SPUBLISH" && len(args) > 1 {
 		w.noteOperation(operation{key: args[1], times: times, channel: true})
 	}

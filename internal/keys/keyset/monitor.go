@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -46,7 +45,7 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 	first := len(s.Inputs)
 	err := s.readMember(ctx, member{name: "-"}, &own, workers)
 	_ = from.Close() // unblocks the writer if reading has failed
-	err = errors.Join(err, <-failure)
+	err = cmp.Or(err, <-failure)
 	for i := first; i < len(s.Inputs); i++ {
 		note := &s.Inputs[i]
 		note.Name = Redacted(url)
@@ -56,6 +55,7 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 		}
 	}
 	s.Losses.Add(watched.Losses...)
+	s.overlaps.Add(watched.Unwatched...)
 	s.Monitored = max(s.Monitored, slices.Min(append(lists.Map(slices.Concat(watched.Logs, watched.Replicas), (*tap.Log).Duration), o.Monitor)))
 	for _, l := range watched.Logs {
 		if n := effort.Between(l.Addr, l.Before, l.After, l.Interval, l.Own.Calls); n != nil {
@@ -76,11 +76,10 @@ var errMonitorFull = fmt.Errorf("it had sent %s, the limit of --monitor; analyze
 
 // Watched is what RecordMonitor has found beside the lines.
 type Watched struct {
-	Logs     []*tap.Log // of each primary
-	Replicas []*tap.Log // of those that may have served reads
-	Losses   notice.List
-
-	unwatched notice.List
+	Logs      []*tap.Log // of each primary
+	Replicas  []*tap.Log // of those that have served reads
+	Losses    notice.List
+	Unwatched notice.List // on the other replicas
 }
 
 // Notices returns the notices of the logs, without full stops.
@@ -88,11 +87,12 @@ func (w Watched) Notices() (found notice.List) {
 	for _, l := range slices.Concat(w.Logs, w.Replicas) {
 		found.Add(l.Notices(MonitorCut)...)
 	}
-	return append(found, w.unwatched...)
+	return found
 }
 
 // RecordMonitor writes the commands of a cluster's primaries, and the reads on its replicas, in MONITOR's
-// format. It stops early when ctx ends, or when the log of a primary or a busy replica is cut. Calls of o.Warn never overlap.
+// format. It stops early when ctx ends, at its limit of bytes, or when the log of a primary is cut.
+// Calls of o.Warn never overlap.
 // It asks for the keys of an unknown command before it writes that: see [tap.Learner].
 func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOptions, w io.Writer) (watched Watched, err error) {
 	t, err := cluster.Topology(ctx)
@@ -141,7 +141,8 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 			return nil
 		}
 		logs[i], failed = readLog(logging, m, out, i)
-		if i >= len(t.Nodes) && replicas.List[i-len(t.Nodes)].GivesUp(logs[i], failed) {
+		atLimit := failed == nil && (logs[i].Cut == errMonitorFull || logs[i].Cut == errMergeFull)
+		if i >= len(t.Nodes) && !atLimit && !replicas.List[i-len(t.Nodes)].Ended(logs[i], failed) {
 			logs[i] = nil
 			out.end(i, false)
 			return nil
@@ -156,10 +157,10 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 		return nil
 	})
 	watched.Logs = slices.DeleteFunc(logs[:len(t.Nodes)], func(l *tap.Log) bool { return l == nil })
-	watched.Replicas = slices.DeleteFunc(logs[len(t.Nodes):], func(l *tap.Log) bool { return l == nil || (l.Cut == nil && l.HasNoReads()) })
+	watched.Replicas = slices.DeleteFunc(logs[len(t.Nodes):], func(l *tap.Log) bool { return l == nil || (l.Cut == nil && !l.HasRequests) })
 	watched.Losses = losses.Notices("MONITOR")
 	if err = cmp.Or(err, errLogs, <-written); err == nil {
-		watched.unwatched = replicas.Notices(ctx)
+		watched.Unwatched = replicas.Notices(ctx)
 	}
 	return watched, err
 }

@@ -77,20 +77,18 @@ func (s *Summary) readSlotCounters(ctx context.Context, url string, o *Options, 
 			readings[i], err = readCounters(ctx, cluster)
 		}
 		if err != nil {
-			return err
+			return fmt.Errorf("%w: %w", ErrNotCounted, err)
 		}
 	}
 	if err := s.addRequests(readings, o.CountFor); err != nil {
 		return err
 	}
 	text := fmt.Sprintf("Without MONITOR (%v), ops are not requests but the servers' %s by slot", noMonitor, s.OpsAre())
-	if s.OpsAreMicros {
-		text += ", in microseconds"
-	} else {
+	if !s.OpsAreMicros {
 		text += ". These count each key, and no miss, such as a poll of an empty queue"
 	}
-	note := Note{Name: Redacted(url), Format: SlotStats, Notices: append(notice.List{OpsFromSlots.New(text)}, replicas.Notices(ctx)...)}
-	s.Inputs = append(s.Inputs, note)
+	s.Inputs = append(s.Inputs, Note{Name: Redacted(url), Format: SlotStats, Notices: notice.List{OpsFromSlots.New(text)}})
+	s.overlaps.Add(replicas.Notices(ctx)...)
 	return nil
 }
 

@@ -28,6 +28,8 @@ type Log struct {
 	FromMicros, ToMicros int64 // the time that the lines cover, on the server's clock
 	// Cut is why the lines end early. It is nil if the duration was over, or the context.
 	Cut error
+	// HasRequests is set if a line may name a slot.
+	HasRequests bool
 
 	Before, After string        // the replies to INFO ALL, or ""
 	Interval      time.Duration // between them
@@ -128,6 +130,7 @@ func (l *Log) readLines(write func([]byte) error) error {
 			if m := l.monitor; m.stream.has(&c.MonitorLine) || shows(c.Arguments, infoAll) || shows(c.Arguments, m.echo) || shows(c.Arguments, m.list) {
 				continue
 			}
+			l.HasRequests = l.HasRequests || namesSlot(&c.MonitorLine)
 			line = redacted(line, c.Arguments)
 		}
 		if err := write(append(line, '\n')); err != nil {

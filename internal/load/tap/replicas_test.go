@@ -14,7 +14,7 @@ func TestStreamIsKnownByItsAddress(t *testing.T) {
 		f.add(addr)
 	}
 	for client, want := range map[string]bool{
-		"192.0.2.1:7000": true, "[2001:db8::1]:7001": true, "192.0.2.9:6379": true,
+		"192.0.2.1:7000": true, "[2001:db8::1]:7001": true, "192.0.2.9:6379": true, referenceStream: true,
 		"192.0.2.2:7000": false, "192.0.2.1:47000": false, "192.0.2.9:46379": false,
 	} {
 		for _, from := range []string{client, "lua"} {
@@ -29,8 +29,8 @@ func TestReadsOfAReplica(t *testing.T) {
 	for info, want := range map[string]int64{
 		"":                                     -1,
 		"keyspace_hits:3\r\nkeyspace_misses:4": 7,
-		"keyspace_hits:3\r\ncmdstat_sunionstore:calls=3\r\ncmdstat_ping:calls=9":   0,
-		"cmdstat_get:calls=0,rejected_calls=5\r\ncmdstat_mget:calls=2,usec=40\r\n": 2,
+		"keyspace_hits:3\r\ncmdstat_sunionstore:calls=3\r\ncmdstat_pfcount:calls=9": 0,
+		"cmdstat_get:calls=0,rejected_calls=5\r\ncmdstat_mget:calls=2,usec=40\r\n":  2,
 	} {
 		if got := readsOf(serverinfo.Parse(info)); got != want {
 			t.Errorf("%q has %d reads, want %d", info, got, want)

@@ -8,8 +8,11 @@ import (
 	"slotbench/internal/load/traffic"
 )
 
-// dragonflyStream is the client of the replication stream in Dragonfly's log.
-const dragonflyStream = "REPLICATION:0"
+// The client of the replication stream, on servers that do not show its address.
+const (
+	dragonflyStream = "REPLICATION:0"
+	referenceStream = ""
+)
 
 // streamFilter finds the replication stream in a log. Its client has the address on which the
 // primary listens. The zero value finds nothing.
@@ -21,6 +24,9 @@ type streamFilter struct {
 
 // add adds the address of a server that is the primary, or may become it.
 func (f *streamFilter) add(addr string) {
+	if len(f.clients) == 0 {
+		f.clients = []string{referenceStream}
+	}
 	if host, port, err := net.SplitHostPort(addr); err == nil && net.ParseIP(host) == nil {
 		f.ports = append(f.ports, ":"+port)
 	} else if err == nil {

@@ -66,5 +66,8 @@ func closedReplicas(s *site) {
 	}
 	s.says(s.run("analyze balance URL --by ops --count-for 2s --apply"), "lacks the reads on a replica", "NOPERM")
 	s.run("analyze record URL --duration 2s")
-	s.says(s.run("analyze plan recording --by ops"), "lacks the reads on a replica")
+	s.write("summary", s.run("analyze keys URL --monitor 2s --partial").stdout)
+	for _, saved := range []string{"recording", "summary"} {
+		s.says(s.run("analyze plan "+saved+" --by ops"), "lacks the reads on a replica")
+	}
 }

@@ -398,7 +398,9 @@ func (r *Report) loadsOf(n *planNode) map[string]string {
 	if r.HasBytes {
 		loads[Bytes.String()] = human.Then(human.Bytes(n.BytesBefore), human.Bytes(n.BytesAfter))
 	}
-	if r.HasOps {
+	if r.OpsAreTime() {
+		loads[Ops.String()] = human.Then(human.Micros(n.OpsBefore), human.Micros(n.OpsAfter))
+	} else if r.HasOps {
 		loads[Ops.String()] = human.Then(human.Count(int64(n.OpsBefore)), human.Count(int64(n.OpsAfter)))
 	}
 	return loads

@@ -143,10 +143,7 @@ func Record(ctx context.Context, o Options) (r *recording.Recording, err error) 
 		return nil, err
 	}
 	r.Notices = losses.Notices("the recording")
-	for _, found := range replicas.Notices(ctx) {
-		found.Text += "."
-		r.Notices.Add(found)
-	}
+	r.Notices.Add(replicas.Notices(ctx)...)
 	if r.Cluster {
 		r.Topology = "topology.txt"
 		err = files.write(r.Topology, topologyText(t))

@@ -22,7 +22,6 @@ type replicaLog struct {
 	*tap.Log // nil if MONITOR was refused
 	name     string
 	lines    int64
-	givenUp  bool
 	err      error // of the file
 }
 
@@ -39,7 +38,7 @@ func (n *node) beginReplicas(ctx context.Context) (wait func() []replicaLog) {
 			if l.Log, refusal = r.Monitor.Begin(); refusal == nil {
 				l.lines, l.err = n.saveLog(ctx, l.name, l.Log)
 			}
-			l.givenUp = r.GivesUp(l.Log, refusal)
+			r.Ended(l.Log, refusal)
 		})
 	}
 	return func() []replicaLog {
@@ -61,7 +60,7 @@ func (n *node) addReplicas(primary *tap.Log, logs []replicaLog) error {
 		}
 		defer os.Remove(file.Name())
 		defer file.Close()
-		if l.givenUp || l.HasNoReads() {
+		if !l.HasRequests {
 			continue
 		}
 		n.addNotices(l.Log)

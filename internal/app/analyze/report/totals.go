@@ -31,6 +31,9 @@ func TotalsOf(s *keyset.Summary) Totals {
 	return Totals{s.Names, s.Partial, s.Keys, s.Bytes, s.Ops, s.HasBytes, s.HasOps, s.Servers(), s.OpsAreMicros}
 }
 
+// OpsAreTime reports whether Ops are microseconds of CPU time.
+func (t *Totals) OpsAreTime() bool { return t.opsAreMicros }
+
 // Loads returns the cells for some keys with their bytes and operations. What the inputs
 // lack is empty.
 func (t *Totals) Loads(keys, bytes, ops uint64) []human.Cell {
