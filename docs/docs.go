@@ -28,7 +28,7 @@ type Page struct {
 
 // guide holds the pages of the guide in reading order. All others are the reference.
 var guide = []string{
-	"first-ten-minutes", "load-generation", "reading-results", "targets", "your-traffic", "capacity-and-costs",
+	"first-ten-minutes", "load-generation", "reading-results", "sharing-results", "targets", "your-traffic", "capacity-and-costs",
 	"comparing-runs", "threads-or-shards", "events", "gates", "why-is-it-slow", "keyset-analysis", "sizing", "moving-slots", "copying",
 }
 

@@ -77,7 +77,7 @@ func analyzeLines(t *testing.T, pages ...string) (lines []string) {
 	return slices.Compact(lines)
 }
 
-// TestTheManualFindsWhatWasPlanted runs the analyze lines of README and of the
+// TestTheManualFindsWhatWasPlanted runs the analyze lines of the
 // tutorial on the practice cluster, in a terminal. The names and numbers that it expects are
 // those of the cluster's workload.
 func TestTheManualFindsWhatWasPlanted(t *testing.T) {
@@ -104,7 +104,7 @@ func TestTheManualFindsWhatWasPlanted(t *testing.T) {
 		"plan":              {`The plan moves \d`},
 		"size":              {`\d nodes? of`, `Hash\stag\s` + name["heavy hash tag"]},
 	}
-	for _, line := range analyzeLines(t, "../../README.md", "../../docs/first-ten-minutes.md") {
+	for _, line := range analyzeLines(t, "../../docs/first-ten-minutes.md") {
 		t.Run(line, func(t *testing.T) {
 			if !strings.Contains(line, practiceAddr) {
 				t.Fatalf("the line does not name the practice cluster, %s", practiceAddr)

@@ -13,7 +13,7 @@
 //
 //  1. Add a [Metric] at the end of the list in metric.go, with its Name, Title, Unit, Help and a function
 //     value that reads it from a record. If the record lacks the data, see the comment of package results.
-//  2. Describe its name in docs/gates.md, and its [Metric.Column] in docs/reference/reports.md.
+//  2. Describe its name in docs/reference/metrics.md, and its [Metric.Column] in docs/reference/reports.md.
 //  3. Append figures.COLUMN to results/report/columns/runs.txt, and update the golden files:
 //     go test -short ./results/report ./cmd/loadgen -rewrite
 //  4. Add its column to a planted truth of run, versus, migrate and sweep in cmd/loadgen/truths_test.go.

@@ -9,7 +9,7 @@ import (
 // TestManualListsEveryMetric checks that the manual's table of metrics has every
 // name that a gate accepts.
 func TestManualListsEveryMetric(t *testing.T) {
-	page, err := os.ReadFile("../../docs/gates.md")
+	page, err := os.ReadFile("../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -18,7 +18,7 @@ func TestManualListsEveryMetric(t *testing.T) {
 	for _, metric := range Metrics {
 		family, _, _ := strings.Cut(metric.Name, ".")
 		if !strings.Contains(section, "`"+metric.Name+"`") && !strings.Contains(section, "`"+family+".p99` and so on") {
-			t.Errorf("the section Metrics of gates.md lacks %s", metric.Name)
+			t.Errorf("the section Metrics of metrics.md lacks %s", metric.Name)
 		}
 	}
 }

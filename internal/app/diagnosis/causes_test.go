@@ -377,7 +377,7 @@ func TestNeighbouringStallsKeepTheirCauses(t *testing.T) {
 }
 
 func TestManualHasTheTableOfCauses(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/why-is-it-slow.md")
+	page, err := os.ReadFile("../../../docs/reference/latency-details.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -116,7 +116,7 @@ func nightlySteps() (scripts []string, err error) {
 		}
 	}
 	if len(scripts) == 0 {
-		return nil, errors.New("docs/gates.md has no nightly job")
+		return nil, errors.New("docs/reference/trends.md has no nightly job")
 	}
 	return scripts, nil
 }

@@ -38,7 +38,7 @@ requests and of the undisturbed time. It fails if the share of VALID runs is bel
   scripts/trials noise -cost 2000,5000        instead measures what the wakers cost p50 and p99
                                               at these rates, in -runs pairs of runs;
                                               with -of diagnosis, what the diagnosis costs
-  scripts/trials noise -nightly -runs 20      instead runs the nightly job of docs/gates.md next
+  scripts/trials noise -nightly -runs 20      instead runs the nightly job of docs/reference/trends.md next
                                               to a busy process: -runs times unchanged, and half as
                                               often with 30 % more CPU time (needs valkey-server and
                                               cc; half a minute a job)

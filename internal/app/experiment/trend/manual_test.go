@@ -7,7 +7,7 @@ import (
 )
 
 func TestTheManualShowsARealReport(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/gates.md")
+	page, err := os.ReadFile("../../../../docs/reference/trends.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -15,6 +15,6 @@ func TestTheManualShowsARealReport(t *testing.T) {
 	sample, _, _ = strings.Cut(sample, "```")
 	report := summary(t, analyse(t, nightly(50, upgraded)))
 	if sample == "" || !strings.Contains(report, strings.Join(strings.Fields(sample), " ")) {
-		t.Errorf("the sample in gates.md is not from this report:\n%s", report)
+		t.Errorf("the sample in trends.md is not from this report:\n%s", report)
 	}
 }
