@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"regexp"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -16,19 +17,24 @@ func keyLengthsDiffer(a, b *results.Record) string {
 	return "loadgen's key prefixes gave the keys different lengths"
 }
 
+// seedInPrefix matches the stem of a prefix that loadgen makes from the seed. Its digits do not count
+// as a longer key, since the runs of one command have the seeds 9 and 10.
+var seedInPrefix = regexp.MustCompile(`^slotbench:\d+:`)
+
 // addedKeyBytes returns the distinct lengths that a run's prefix added to its keys. A key_size
 // includes the prefix, unless that leaves the keys in their slots.
 func addedKeyBytes(r *results.Record) []int {
 	prefix := []byte(r.Config.KeyPrefix)
+	length := len(seedInPrefix.ReplaceAllLiteral(prefix, []byte("slotbench:1:")))
 	families, _ := r.Config.Workload["families"].([]any)
 	if len(families) == 0 || slot.CRC16(prefix) == 0 {
-		return []int{len(prefix)}
+		return []int{length}
 	}
 	added := lists.Map(families, func(family any) int {
 		if fields, _ := family.(map[string]any); fields["key_size"] != nil {
 			return 0
 		}
-		return len(prefix)
+		return length
 	})
 	slices.Sort(added)
 	return slices.Compact(added)
