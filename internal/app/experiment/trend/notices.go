@@ -65,6 +65,9 @@ func (s *Series) leftOutNotices(dates calendar) (notices notice.List) {
 			}
 		}
 	}
+	if len(all) > maxLeftOut { // a new method ends a whole history, and must not give way to the noise of single runs
+		slices.SortStableFunc(all[maxLeftOut-1:], func(a, b omission) int { return b.runs - a.runs })
+	}
 	for _, o := range all[:min(len(all), maxLeftOut)] {
 		text := fmt.Sprintf("left out: %s of %s, on %s: %s", human.Enumerate(o.metrics, "and"), human.Counted(o.runs, "run"), datesText(o.dates), o.why)
 		n := valuesLeftOut.New(text)
