@@ -15,22 +15,24 @@ import (
 
 // overview returns the table with which a report begins, below its conditions.
 func (r *Result) overview() human.Section {
-	table := r.byMetric
+	table, first := r.byMetric, "the first row"
 	fitsSideBySide := !r.hasFigure(migration) && (len(r.Curves) <= 2 || !r.hasFigure(skew)) // on a screen of 80 columns
 	if len(r.journal.Systems) > 1 && fitsSideBySide && !slices.ContainsFunc(r.others(), isOccasional) {
 		table = r.bySystem
+	} else if len(r.Curves) > 1 {
+		first += " of its curve"
 	}
 	var marks footnotes
 	t := table(&marks).WithoutEmpty()
 	notes := marks.lines()
 	hasRatios := r.has(func(p Point) bool { return p.overFirst != nil })
 	if hasRatios && r.Rounds < compare.MinRuns {
-		notes = append(notes, fmt.Sprintf("× is the ratio to the first row; ~: untested, which needs --runs %d", compare.MinRuns))
+		notes = append(notes, fmt.Sprintf("× is the ratio to %s; ~: untested, which needs --runs %d", first, compare.MinRuns))
 	} else if hasRatios {
-		notes = append(notes, "× is the ratio to the first row; with ~, chance may explain it")
+		notes = append(notes, "× is the ratio to "+first+"; with ~, chance may explain it")
 	}
 	if r.scales() && r.has(func(p Point) bool { return p.Efficiency != nil }) {
-		notes = append(notes, "efficiency: throughput per core, as a share of that in the first row")
+		notes = append(notes, "efficiency: throughput per core, as a share of that in "+first)
 	}
 	if r.hasFigure(skew) && (r.scales() || len(r.journal.Systems) > 1) {
 		notes = append(notes, "skew: requests of the busiest node, over the mean")
