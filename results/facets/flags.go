@@ -8,7 +8,8 @@ import (
 	"slotbench/results"
 )
 
-// flagFacets lists the options that a record has only among its given flags, each with its default.
+// flagFacets lists the options that a record has only among its given flags, each with its default,
+// its Kind and its Division. One that changes the requests is Load, Series.
 var flagFacets = []Facet{
 	{"--amplify", "1", Load, Series},
 	{"--limit", "0", Load, Series},
