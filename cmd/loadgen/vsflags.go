@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // versusOptions holds the flags that turn one run into several, for example to
@@ -183,7 +184,7 @@ func (o *runCommand) parseSides() ([]*versus.Side, error) {
 	names := map[int]string{}
 	for _, text := range o.versusFlags {
 		words := run.Words(text)
-		name := endpoint.RemoveSecrets(strings.Join(words, " "), words)
+		name := endpoint.RemoveSecrets(strings.Join(tables.WithoutSecrets(words), " "), words)
 		names[len(described)] = name
 		switch {
 		case len(words) == 0 || !strings.HasPrefix(words[0], "-"):

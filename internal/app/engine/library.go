@@ -2,12 +2,15 @@ package engine
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"time"
 
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/results"
+	"slotbench/results/tables"
 	"slotbench/targets"
 )
 
@@ -54,10 +57,26 @@ func (u *libraryUse) end() {
 	}
 }
 
+// withoutSecrets returns a library's options as a record may have them.
+func withoutSecrets(options map[string]any) map[string]any {
+	shown := maps.Clone(options)
+	for name, value := range options {
+		switch value := value.(type) {
+		case map[string]any:
+			shown[name] = withoutSecrets(value)
+		default:
+			if typed := fmt.Sprint(name, "=", value); tables.WithoutSecret(typed) != typed {
+				shown[name] = "SECRET"
+			}
+		}
+	}
+	return shown
+}
+
 // fill adds the results of the measurement to the record.
 func (u *libraryUse) fill(rec *results.Record, options map[string]any) {
 	out := &results.Library{
-		Name: u.before.Name, Version: u.before.Version, Runtime: u.before.Runtime, Options: options, BusyShare: []float64{},
+		Name: u.before.Name, Version: u.before.Version, Runtime: u.before.Runtime, Options: withoutSecrets(options), BusyShare: []float64{},
 	}
 	rec.Library = out
 	out.BusyShare = append(out.BusyShare, u.busyShares()...)
