@@ -31,9 +31,10 @@ const Measures = 3
 // As long as there are no more distinct items than counters, Error is 0 and
 // every number is exact, even after merging.
 type Frequent struct {
-	counters int
-	error    uint64
-	weighted bool // set once all counters have been in use; from then on, only items with a nonzero weight get a counter
+	counters   int
+	error      uint64
+	weighted   bool // set once all counters have been in use; from then on, only items with a nonzero weight get a counter
+	weightless int  // the number of items with weight 0
 
 	items  []item
 	text   []byte   // the texts of all items, one after the other
@@ -79,7 +80,11 @@ func (f *Frequent) Add(text []byte, sums [Measures]uint64) {
 	hash := maphash.Bytes(f.seed, text)
 	at := f.find(hash, text)
 	if entry := f.index[at]; entry != 0 {
-		add(&f.items[uint32(entry)-1].sums, sums)
+		it := &f.items[uint32(entry)-1]
+		if it.sums[0] == 0 && sums[0] > 0 {
+			f.weightless--
+		}
+		add(&it.sums, sums)
 		return
 	}
 	full := len(f.items) == f.counters
@@ -98,6 +103,9 @@ func (f *Frequent) Add(text []byte, sums [Measures]uint64) {
 		}
 		at = f.find(hash, text)
 	}
+	if sums[0] == 0 {
+		f.weightless++
+	}
 	f.items = append(f.items, item{hash, sums, uint32(len(f.text)), uint32(len(text))})
 	f.text = append(f.text, text...)
 	f.index[at] = entryOf(hash, len(f.items))
@@ -113,7 +121,7 @@ func (f *Frequent) Error() uint64 { return f.error }
 // Filled reports whether all counters have ever been held by items with a
 // nonzero weight.
 func (f *Frequent) Filled() bool {
-	return f.error > 0 || len(f.items) == f.counters && (f.weighted || !slices.ContainsFunc(f.items, func(it item) bool { return it.sums[0] == 0 }))
+	return f.error > 0 || f.Len()-f.weightless == f.counters
 }
 
 // Len returns the number of items that have a counter.
@@ -180,6 +188,7 @@ func (f *Frequent) subtract(cut uint64) {
 		kept = append(kept, it)
 	}
 	f.items, f.text = kept, text
+	f.weightless = 0
 	f.reindex(len(f.index))
 }
 

@@ -217,3 +217,21 @@ func BenchmarkGoMap(b *testing.B) {
 		})
 	}
 }
+
+// TestFilledAgreesWithTheCounters adds items that often have no weight at first, and gain it later.
+func TestFilledAgreesWithTheCounters(t *testing.T) {
+	const counters = 4
+	for seed := range uint64(200) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		f := NewFrequent(counters)
+		want := false
+		for range 40 {
+			f.Add([]byte{byte(random.IntN(counters + 2))}, [Measures]uint64{random.Uint64N(2), 1})
+			top := f.Top(counters)
+			want = want || (len(top) == counters && top[counters-1].Sums[0] > 0)
+			if f.Filled() != want {
+				t.Fatalf("seed %d: Filled = %v with %+v; want %v", seed, f.Filled(), top, want)
+			}
+		}
+	}
+}
