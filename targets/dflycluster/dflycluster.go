@@ -27,6 +27,7 @@ type Options struct {
 	Emulated   bool                       // a single node that has all slots without a configuration
 	CPUs       []int                      // CPUs to which Spec pins the nodes; only for the description
 	FirstPort  int                        // port of the first server, from which the next ones count up; 0: free ports
+	FirstOnly  bool                       // start only the first server, which can describe the cluster but not serve it
 }
 
 // AdminPort returns the admin port of a launched node, given its client port.
@@ -47,8 +48,13 @@ var _ targets.Cluster = (*Cluster)(nil)
 // Launch starts the nodes, which own equal numbers of slots. Close stops them.
 // They also stop when this program ends, even if it is killed.
 func Launch(ctx context.Context, o Options) (*Cluster, error) {
+	reached := nodes.Options{Cluster: true, FirstOfSeveral: o.FirstOnly && o.Nodes > 1}
+	if o.FirstOnly {
+		o.Nodes = 1
+		o.Replicas = 0
+	}
 	c := &Cluster{options: o, Servers: launch.Servers{Launched: true, CPUs: o.CPUs}}
-	c.Use(nodes.New(nodes.Options{Cluster: true}, nil))
+	c.Use(nodes.New(reached, nil))
 	c.FirstPort = o.FirstPort
 	for range o.Nodes {
 		if _, err := c.start(ctx); err != nil {

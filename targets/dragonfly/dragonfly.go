@@ -39,6 +39,7 @@ type Options struct {
 	Yield     bool     // the servers have a lower priority than this program, if both need a CPU
 	Args      []string // extra server arguments, appended to those that Launch sets
 	FirstPort int      // port of the first server, from which the next ones count up; 0: free ports
+	FirstOnly bool     // start only the first server, which can describe the cluster but not serve it
 }
 
 // Validate returns an error if the options are invalid.
@@ -70,7 +71,7 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 		return launchStandalone(ctx, o, spec)
 	}
 	c, err := dflycluster.Launch(ctx, dflycluster.Options{
-		Nodes: o.Nodes, Spec: spec, AdminPorts: true, Emulated: o.Emulated, CPUs: o.CPUs, FirstPort: o.FirstPort,
+		Nodes: o.Nodes, Spec: spec, AdminPorts: true, Emulated: o.Emulated, CPUs: o.CPUs, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
 	})
 	if err != nil {
 		return nil, err

@@ -60,6 +60,9 @@ type Options struct {
 	// Service is the row of the managed service that runs the servers, if there is one.
 	Service product.Product
 	names   *hostNames // host mapping used by Reach; may be nil
+	// FirstOfSeveral means that the only node stands for a cluster whose other nodes were not
+	// launched. Describe then reports the ways in which that cluster could move slots.
+	FirstOfSeveral bool
 }
 
 // access returns the options in the form for drivers, without any address.

@@ -24,6 +24,9 @@ type Options struct {
 	Emulated  bool
 	Grows     bool // nodes will be added, so that a single one should be a cluster
 	FirstPort int  // port of the first server, from which the next ones count up; 0: free ports
+	// FirstOnly means that the cluster will only be described, so that it is enough to start its
+	// first server. That server gets the same command line as in the whole cluster.
+	FirstOnly bool
 	// Gossip and Consensus choose the control plane of a product with Controls.
 	Gossip, Consensus bool
 	// Partitions routes the traffic between the servers through a proxy that can
@@ -34,7 +37,8 @@ type Options struct {
 func launchReference(ctx context.Context, o Options) (targets.Cluster, error) {
 	return reference.Launch(ctx, reference.Options{
 		Command: o.Command, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Upgrade: o.Upgrade,
-		Gossip: o.Gossip, Consensus: o.Consensus, Partitions: (o.Gossip || o.Consensus) && o.Partitions, FirstPort: o.FirstPort,
+		Gossip: o.Gossip, Consensus: o.Consensus, Partitions: (o.Gossip || o.Consensus) && o.Partitions,
+		FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
 	})
 }
 
@@ -42,7 +46,7 @@ func likeRedis(product string) func(context.Context, Options) (targets.Cluster, 
 	return func(ctx context.Context, o Options) (targets.Cluster, error) {
 		return redis.Launch(ctx, redis.LaunchOptions{
 			Product: product, Nodes: o.Nodes, Replicas: o.Replicas, Binary: o.Binary, Upgrade: o.Upgrade,
-			CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Partitions: o.Partitions, FirstPort: o.FirstPort,
+			CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Partitions: o.Partitions, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
 		})
 	}
 }
@@ -53,7 +57,7 @@ func launchDragonfly(ctx context.Context, o Options) (targets.Cluster, error) {
 	}
 	return dragonfly.Launch(ctx, dragonfly.Options{
 		Nodes: o.Nodes, Emulated: o.Emulated, Grows: o.Grows, Binary: o.Binary, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args,
-		FirstPort: o.FirstPort,
+		FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
 	})
 }
 

@@ -14,6 +14,9 @@ import (
 // form joins the servers into a cluster, adds the replicas, and sets the
 // configuration for normal operation.
 func (c *cluster) form(ctx context.Context) error {
+	if c.options.FirstOnly { // there is nothing to join, but the server may refuse the configuration
+		return c.setServing(ctx, c.Nodes, 0)
+	}
 	if err := c.formPrimaries(ctx); err != nil {
 		return err
 	}

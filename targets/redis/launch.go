@@ -26,6 +26,7 @@ type LaunchOptions struct {
 	Args      []string // further options of the servers, after those that Launch sets
 	Upgrade   string   // path of the server binary used to restart nodes; "": the original binary
 	FirstPort int      // port of the first server, from which the next ones count up; 0: free ports
+	FirstOnly bool     // start only the first server, which can describe the cluster but not serve it
 	// Partitions routes traffic between the servers through a proxy that can
 	// cut their connections.
 	Partitions bool
@@ -75,7 +76,7 @@ func Launch(ctx context.Context, o LaunchOptions) (targets.Cluster, error) {
 		return nil, err
 	}
 	c := &cluster{options: o, Servers: launch.Servers{Launched: true, CPUs: o.CPUs, FirstPort: o.FirstPort}}
-	reached := nodes.Options{Cluster: o.Nodes > 1}
+	reached := nodes.Options{Cluster: o.Nodes > 1, FirstOfSeveral: o.FirstOnly && o.Nodes > 1}
 	if o.Partitions {
 		var err error
 		if c.network, err = launch.NewNetwork(launch.Host); err != nil {
@@ -90,6 +91,9 @@ func Launch(ctx context.Context, o LaunchOptions) (targets.Cluster, error) {
 			return nil, errors.Join(err, c.Close(ctx))
 		}
 		c.Nodes.Add(node)
+		if o.FirstOnly {
+			break
+		}
 	}
 	if o.Nodes == 1 {
 		c.FixedSize = noCluster

@@ -32,6 +32,7 @@ type Options struct {
 	Args      []string // extra node options, appended to the ones that this package sets
 	Upgrade   string   // path of the server binary to restart nodes with; "" means the original binary
 	FirstPort int      // port of the first server, from which the next ones count up; 0: free ports
+	FirstOnly bool     // start only the first server, which can describe the cluster but not serve it
 	// Gossip makes the nodes agree on the owners of the slots among themselves,
 	// as in Redis Cluster, and lets replicas replace their primaries.
 	// Otherwise, the nodes are configured from outside.
@@ -65,10 +66,12 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	if o.Gossip || o.Consensus {
 		return redis.Launch(ctx, redis.LaunchOptions{
 			Command: o.Command, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Upgrade: o.Upgrade, Partitions: o.Partitions,
-			Consensus: o.Consensus, FirstPort: o.FirstPort,
+			Consensus: o.Consensus, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
 		})
 	}
-	return dflycluster.Launch(ctx, dflycluster.Options{Nodes: o.Nodes, Replicas: o.Replicas, Spec: o.spec, CPUs: o.CPUs, FirstPort: o.FirstPort})
+	return dflycluster.Launch(ctx, dflycluster.Options{
+		Nodes: o.Nodes, Replicas: o.Replicas, Spec: o.spec, CPUs: o.CPUs, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
+	})
 }
 
 // maxLoops is the largest number of event loops that a node accepts.

@@ -291,9 +291,8 @@ func (e *Experiment) system(target string) system.Options {
 }
 
 // strategiesOf returns the migration strategies to measure on a target: those
-// the user gave, or else all that the target supports. In the latter case it
-// briefly opens the target to find out.
-func (e *Experiment) strategiesOf(ctx context.Context, s System) (list []string, err error) {
+// the user gave, or else all that the target supports.
+func (e *Experiment) strategiesOf(ctx context.Context, s System) ([]string, error) {
 	own := e.options(s, "")
 	if own.Strategy != "" {
 		return []string{own.Strategy}, nil
@@ -303,17 +302,13 @@ func (e *Experiment) strategiesOf(ctx context.Context, s System) (list []string,
 	}
 	options := own.System
 	options.Atomic = true // needed for the target to report whether it supports atomic migrations
-	err = options.With(ctx, func(cluster targets.Cluster) error {
-		about, err := cluster.Describe(ctx)
-		if err != nil {
-			return err
-		}
-		list = lists.Map(about.Can.Strategies, func(s targets.Strategy) string { return string(s) })
-		if !about.Can.Migrate || len(list) == 0 {
-			why := cmp.Or(about.Can.Cannot["migrate"], about.Product+" "+about.Mode)
-			return fmt.Errorf("cannot migrate slots: %s: %w", why, targets.ErrUnsupported)
-		}
-		return nil
-	})
-	return list, err
+	about, err := options.Preview(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !about.Can.Migrate || len(about.Can.Strategies) == 0 {
+		why := cmp.Or(about.Can.Cannot["migrate"], about.Product+" "+about.Mode)
+		return nil, fmt.Errorf("cannot migrate slots: %s: %w", why, targets.ErrUnsupported)
+	}
+	return lists.Map(about.Can.Strategies, func(s targets.Strategy) string { return string(s) }), nil
 }

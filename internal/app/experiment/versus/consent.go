@@ -10,10 +10,9 @@ import (
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/run"
 	"slotbench/internal/text/live"
-	"slotbench/targets"
 )
 
-// checkSides opens every side once, before any side is measured, so that a wrong address, a
+// checkSides tries every side once, before any side is measured, so that a wrong address, a
 // missing program or an invalid server option is reported early.
 func (s *series) checkSides(ctx context.Context) error {
 	s.stated = make([]*engine.Statement, len(s.Sides))
@@ -34,7 +33,8 @@ func (s *series) checkSides(ctx context.Context) error {
 	}
 	return s.checkEach(false, func(side int) (err error) {
 		if !s.wantsTurns {
-			return s.setups[side].System.With(ctx, func(targets.Cluster) error { return nil })
+			_, err = s.setups[side].System.Preview(ctx)
+			return err
 		}
 		s.stated[side], err = s.statement(ctx, side) // for the length of the comparison
 		return err

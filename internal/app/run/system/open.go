@@ -42,6 +42,19 @@ func (o *Options) With(ctx context.Context, use func(targets.Cluster) error) (er
 	return use(cluster)
 }
 
+// Preview returns the target's description. Of a local cluster, it launches only the first server,
+// because Redis takes two seconds to form a cluster. That server shows whether the options are valid,
+// and how slots can move. It does not show whether the cluster could fail over.
+func (o *Options) Preview(ctx context.Context) (about targets.Description, err error) {
+	first := *o
+	first.firstOnly = true
+	err = first.With(ctx, func(cluster targets.Cluster) (err error) {
+		about, err = cluster.Describe(ctx)
+		return err
+	})
+	return about, err
+}
+
 // Open launches the target, or connects to it if it is already running.
 func (o *Options) Open(ctx context.Context) (targets.Cluster, error) {
 	if simulator, ok := ctx.Value(simulatorKey{}).(Simulator); ok {
@@ -73,7 +86,7 @@ func (o *Options) launch(ctx context.Context) (targets.Cluster, error) {
 	options := products.Options{
 		Binary: o.Binary, Upgrade: o.Upgrade, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: cpus, Yield: o.Yield, Args: append(o.threadArgs(), args...),
 		Emulated: o.Emulated, Gossip: o.gossips(), Consensus: o.Control == ControlRaft && o.Nodes > 1, Partitions: o.Partitions,
-		FirstPort: o.FirstPort, Grows: o.Grows,
+		FirstPort: o.FirstPort, Grows: o.Grows, FirstOnly: o.firstOnly,
 	}
 	product := o.Product()
 	if o.NodeBinary != "" {

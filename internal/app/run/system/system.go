@@ -64,6 +64,8 @@ type Options struct {
 
 	// ResolveTo, if valid, is used in place of the addresses of a standalone server's host name.
 	ResolveTo netip.Addr `json:"-"`
+
+	firstOnly bool // as in products.Options; set by Preview
 }
 
 // Attached reports whether the servers are running already.
