@@ -185,10 +185,3 @@ func TestHotChannelIsNamed(t *testing.T) {
 		}
 	}
 }
-
-func TestScriptsWithoutKeysGetAWarning(t *testing.T) {
-	log := strings.Repeat("1.5 [0 a:1] \"GET\" \"k\"\n", 3) + "1.6 [0 a:1] \"EVAL\" \"text\" \"0\" \"k\"\n"
-	if text, _ := analyzeOK(t, log, "keys", "-"); !strings.Contains(text, "25.0 % of the requests are scripts") {
-		t.Error(text)
-	}
-}

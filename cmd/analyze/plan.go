@@ -258,6 +258,9 @@ func (p *program) readForPlan(ctx context.Context, o *planOptions, inputs []stri
 	if summary == nil || (err != nil && summary.Keys == 0) || errors.Is(err, keyset.ErrNotCounted) {
 		return nil, err
 	}
+	if own.CountFor > 0 && !summary.HasOps && ctx.Err() != nil {
+		return nil, fmt.Errorf("%w before any request was counted, so there is no plan", errInterrupted)
+	}
 	o.plan.LacksReads = p.notices.Has(tap.ReadsMissing)
 	if missing := o.plan.CheckMeasures(summary); missing != nil {
 		return nil, errors.Join(err, missing)

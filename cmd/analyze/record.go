@@ -9,8 +9,10 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/record"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/cli"
@@ -105,6 +107,18 @@ func topologyOf(inputs []string) string {
 // areRecorded reports whether all files come from recordings, which tell themselves what they lack.
 func (p *program) areRecorded(files []string) bool {
 	return !slices.ContainsFunc(files, func(name string) bool { return p.recorded[name] == nil })
+}
+
+// unwatchedIn takes back the notices on replicas that the recordings of some files lack. The summary
+// of these files has them instead, and so does a summary file.
+func (p *program) unwatchedIn(files []string) (found notice.List) {
+	for _, name := range files {
+		if r := p.recorded[name]; r != nil {
+			found = notice.Merge(found, r.Notices.Of(tap.ReadsMissing, tap.Unwatched))
+		}
+	}
+	p.notices = p.notices.Where(func(n notice.Notice) bool { return !slices.Contains(found.Texts(), n.Text) })
+	return found
 }
 
 // noteInputs keeps inputs for the report. It gives those of a recording their product, which

@@ -107,7 +107,7 @@ func (w *worker) applyLogged(keys *aof.Keyspace, args [][]byte, lengths []uint64
 		if w.o.wantsDB(keys.DB()) {
 			w.noteKeys(spec, args, keys.DB(), 1)
 		}
-		w.block.endCommand(nil, spec)
+		w.block.endCommand(loggedCommand{spec: spec})
 		w.log.follow(&w.block)
 		w.countBlock()
 	}

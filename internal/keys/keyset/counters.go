@@ -29,8 +29,6 @@ type Counters struct {
 	Untracked bool   `json:"keys_are_floors,omitempty"`
 	// LoggedRequests is the number of requests that name a slot.
 	LoggedRequests uint64 `json:"logged_requests,omitempty"`
-	// KeylessScripts is the number of calls of scripts that declare no key, and so no slot.
-	KeylessScripts uint64 `json:"scripts_without_keys,omitempty"`
 	// UnsureKeys counts the keys in Distinct that may not exist any more,
 	// because the effect of some command on them is unknown.
 	// UnknownCommands counts logged commands whose keys are unknown.
@@ -63,7 +61,6 @@ func (c *Counters) add(o *Counters) {
 	c.BadLines += o.BadLines
 	c.LoggedOps += o.LoggedOps
 	c.LoggedRequests += o.LoggedRequests
-	c.KeylessScripts += o.KeylessScripts
 	c.Writes += o.Writes
 	c.Distinct += o.Distinct
 	c.Untracked = c.Untracked || o.Untracked

@@ -42,9 +42,11 @@ type logBlock struct {
 }
 
 type loggedCommand struct {
-	client []byte           // nil if the log names none
-	spec   *keyspec.Command // nil if it is unknown
-	end    int              // of its operations in logBlock.ops
+	client  []byte           // nil if the log names none
+	spec    *keyspec.Command // nil if it is unknown
+	called  bool             // by a script
+	keyless bool             // it is a script that counts, but declares no key
+	end     int              // of its operations in logBlock.ops
 }
 
 // noteOperation adds an operation to the command that is being parsed.
@@ -66,17 +68,15 @@ func (w *worker) noteKeys(c *keyspec.Command, args [][]byte, db int, times uint6
 			key: args[k.Arg], db: db, times: times, kind: k.Kind, write: k.Effect.Has(keyspec.Writes), remove: k.Effect.Has(keyspec.Removes),
 		})
 	}
-	if c.Script() && len(w.found) == 0 {
-		w.sums.KeylessScripts += times
-	}
 	if c.Name == "SPUBLISH" && len(args) > 1 {
 		w.noteOperation(operation{key: args[1], times: times, channel: true})
 	}
 }
 
 // endCommand completes the command that is being parsed.
-func (b *logBlock) endCommand(client []byte, c *keyspec.Command) {
-	b.commands = append(b.commands, loggedCommand{client, c, len(b.ops)})
+func (b *logBlock) endCommand(c loggedCommand) {
+	c.end = len(b.ops)
+	b.commands = append(b.commands, c)
 }
 
 // follow continues the log with a block.
@@ -88,7 +88,7 @@ func (l *oplog) follow(b *logBlock) {
 	}
 	from := 0
 	for _, c := range b.commands {
-		ended := l.requests.add(c.client, c.spec, b.ops[from:c.end])
+		ended := l.requests.add(c, b.ops[from:c.end])
 		b.ops = append(b.ops, ended...)
 		from = c.end
 	}

@@ -29,6 +29,7 @@ func TestRequestCountsOnce(t *testing.T) {
 		"keys of a slot":  {"c:1 MGET {a}1 {a}2 {a}3", 6, 0, 18},
 		"slots share":     {"c:1 MGET {a}1 {b}1 {a}2 {a}3 {a}4", 3, 3, 30},
 		"script":          {"c:1 EVAL text 2 {a}1 {a}2, lua GET {a}1, lua GET {b}1", 6, 0, 12},
+		"undeclared keys": {"c:1 EVAL text 0, lua TIME, lua GET {b}1, lua GET {b}2, c:1 EVAL text 0, c:1 EVAL text 1 {a}1, lua GET {a}1", 6, 6, 12},
 		"transaction":     {"c:1 MULTI, c:2 GET {b}1, c:1 INCR {a}1, c:1 EVAL text 1 {a}2, lua GET {a}2, c:1 EXEC", 6, 6, 18},
 		"across slots":    {"c:1 multi, c:1 INCR {a}1, c:1 INCR {a}1, c:1 INCR {b}1, c:1 exec, c:1 GET {b}1", 3, 9, 24},
 		"given up":        {"c:1 MULTI, c:1 DISCARD, c:1 GET {a}1, c:1 MULTI, c:1 RESET, c:1 GET {a}1, c:1 GET {a}1", 18, 0, 18},

@@ -39,8 +39,9 @@ func (w *worker) addMonitorLine(line []byte) error {
 		return err
 	}
 	c := keyspec.Find(m.Args)
-	defer w.block.endCommand(m.Client, c) // a transaction may end in another database
+	command := loggedCommand{client: m.Client, spec: c, called: m.Script()}
 	if !w.o.wantsDB(m.DB) {
+		w.block.endCommand(command) // it may begin or end a transaction
 		return nil
 	}
 	times := uint64(1)
@@ -50,9 +51,11 @@ func (w *worker) addMonitorLine(line []byte) error {
 	w.found = w.found[:0]
 	if c != nil {
 		w.noteKeys(c, m.Args, m.DB, times)
+		command.keyless = counts && c.Script() && len(w.found) == 0
 	} else if len(m.Args) > 1 {
 		w.sums.addUnknown(m.Args[0])
 	}
+	w.block.endCommand(command)
 	if w.o.VisitCommand != nil && counts && w.picksCommand(m.Args) {
 		w.o.VisitCommand(m, w.micros)
 	}
@@ -109,7 +112,7 @@ func (w *worker) addCacheRow(line []byte) error {
 		w.log.sized.Store(true)
 	}
 	w.noteOperation(o)
-	w.block.endCommand(nil, nil)
+	w.block.endCommand(loggedCommand{})
 	return nil
 }
 

@@ -27,10 +27,11 @@ func TestStreamIsKnownByItsAddress(t *testing.T) {
 
 func TestReadsOfAReplica(t *testing.T) {
 	for info, want := range map[string]int64{
-		"":                                     -1,
-		"keyspace_hits:3\r\nkeyspace_misses:4": 7,
-		"keyspace_hits:3\r\ncmdstat_sunionstore:calls=3\r\ncmdstat_pfcount:calls=9": 0,
-		"cmdstat_get:calls=0,rejected_calls=5\r\ncmdstat_mget:calls=2,usec=40\r\n":  2,
+		"": -1,
+		"cmdstat_pfadd:calls=4\r\ncmdstat_pfcount:calls=9":                         5,
+		"keyspace_hits:3\r\nkeyspace_misses:4":                                     7,
+		"keyspace_hits:3\r\ncmdstat_sunionstore:calls=3\r\ncmdstat_ping:calls=9":   0,
+		"cmdstat_get:calls=0,rejected_calls=5\r\ncmdstat_mget:calls=2,usec=40\r\n": 2,
 	} {
 		if got := readsOf(serverinfo.Parse(info)); got != want {
 			t.Errorf("%q has %d reads, want %d", info, got, want)

@@ -67,7 +67,8 @@ func closedReplicas(s *site) {
 	s.says(s.run("analyze balance URL --by ops --count-for 2s --apply"), "lacks the reads on a replica", "NOPERM")
 	s.run("analyze record URL --duration 2s")
 	s.write("summary", s.run("analyze keys URL --monitor 2s --partial").stdout)
-	for _, saved := range []string{"recording", "summary"} {
+	s.write("both", s.run("analyze keys recording --partial").stdout)
+	for _, saved := range []string{"recording", "summary", "both"} {
 		s.says(s.run("analyze plan "+saved+" --by ops"), "lacks the reads on a replica")
 	}
 }

@@ -24,7 +24,6 @@ var (
 	keysUntracked   = notice.Define("keys_untracked", notice.Warning, keyset.MetricKeys)
 	keysUnsure      = notice.Define("keys_may_be_gone", notice.Warning, keyset.MetricKeys, keyset.MetricMemory)
 	unknownCommands = notice.Define("unknown_commands", notice.Warning)
-	keylessScripts  = notice.Define("scripts_without_keys", notice.Warning, keyset.MetricOps)
 	someQuoted      = notice.Define("some_lines_quoted", notice.Warning)
 )
 
@@ -65,10 +64,6 @@ func NoticesOf(s *keyset.Summary) notice.List {
 	}
 	if s.UnsureKeys > 0 {
 		all.Addf(keysUnsure, "%s may no longer exist, because analyze could not follow every command that may have emptied them.", human.Counted(s.UnsureKeys, "key"))
-	}
-	if s.KeylessScripts > 0 {
-		all.Addf(keylessScripts, "%s of the requests are scripts that declare no key. They have no slot, and are left out.",
-			human.Percent(Share(s.KeylessScripts, s.KeylessScripts+s.LoggedRequests)))
 	}
 	if s.UnknownCommands > 0 {
 		all.Addf(unknownCommands, "analyze cannot find the keys of %s. They are left out. "+
