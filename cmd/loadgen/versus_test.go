@@ -46,7 +46,7 @@ func TestVersus(t *testing.T) {
 			t.Errorf("side %d: %s with %d runs, want %s with 2", i, s.Name, s.Runs, name)
 		}
 	}
-	if len(c.Gates) != 2 || c.Gates[0].Outcome != compare.CannotTell {
+	if len(c.Gates) != 2 || c.Gates[0].Outcome != compare.Held {
 		t.Errorf("gates %+v", c.Gates)
 	}
 	folders, err := filepath.Glob(filepath.Join(p.out, "*", results.RunFile))
