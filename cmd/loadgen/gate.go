@@ -22,7 +22,7 @@ type gateOptions struct {
 const gateHelp = `A gate is METRIC < LIMIT or METRIC > LIMIT; <= and >= include the limit. +N% or
 -N% limits the change from the baseline ('p99 < +5%', 'throughput > -3%'). Any
 other limit is absolute ('p99 < 2ms', 'errors < 0.1%', 'downtime < 10s').
-"loadgen help gates" has all metrics and exit codes.`
+"loadgen help metrics" has all metrics, and "loadgen help gates" the exit codes.`
 
 func (o *gateOptions) register(f *pflag.FlagSet) { o.gateFlags.Register(f, "p99 < 2ms") }
 

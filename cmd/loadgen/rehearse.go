@@ -34,7 +34,7 @@ this machine with keys of the same shape, and moves its slots under load as
 analyze balance does. A large keyspace is sampled by slot, but its biggest keys
 keep their size.
 
-"loadgen help gates" has the metrics. For uniform keys of a chosen size, see
+"loadgen help metrics" has the metrics. For uniform keys of a chosen size, see
 loadgen migrate. More: loadgen help moving-slots`
 
 // rehearseCommand holds the flags of loadgen rehearse.

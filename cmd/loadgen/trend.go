@@ -45,7 +45,7 @@ batches before it, and needs 5. 'p99 < +10%' passes if the batch is within the
 limit. It fails (exit code 3) if the batch is beyond the limit and the normal
 range, and noise does not explain that. In between it cannot tell (exit code 3
 too, or that of --cannot-tell-exit).
-"loadgen help gates" lists the metrics.`,
+"loadgen help metrics" lists the metrics.`,
 		Example: `  loadgen trend runs/nightly/*
   loadgen trend runs/nightly --gate 'p99 < +10%' --gate 'errors < 0.1%'
   loadgen trend runs/nightly --out trend    # a page, and Markdown with pictures`,
