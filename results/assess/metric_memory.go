@@ -11,21 +11,30 @@ import (
 
 // keyLengthsDiffer is MethodsDiffer for memory. That of a local and an existing server differs for a graver reason.
 func keyLengthsDiffer(a, b *results.Record) string {
-	if a.Target.Launched != b.Target.Launched || slices.Equal(addedKeyBytes(a), addedKeyBytes(b)) {
+	if a.Target.Launched != b.Target.Launched || slices.Equal(addedKeyBytes(a, longerSeed(a, b)), addedKeyBytes(b, 0)) {
 		return ""
 	}
 	return "loadgen's key prefixes gave the keys different lengths"
 }
 
-// seedInPrefix matches the stem of a prefix that loadgen makes from the seed. Its digits do not count
-// as a longer key, since the runs of one command have the seeds 9 and 10.
-var seedInPrefix = regexp.MustCompile(`^slotbench:\d+:`)
+// seedStem matches the stem of a prefix that loadgen makes from the seed.
+var seedStem = regexp.MustCompile(`^slotbench:\d+:`)
+
+// longerSeed returns by how many digits the seed in a's prefix is longer than b's, if the runs of
+// one command can differ so, as the seeds 1 and 100 do. Otherwise it returns 0.
+func longerSeed(a, b *results.Record) int {
+	first, second := len(seedStem.FindString(a.Config.KeyPrefix)), len(seedStem.FindString(b.Config.KeyPrefix))
+	if max(first-second, second-first) > len("100")-len("1") {
+		return 0
+	}
+	return first - second
+}
 
 // addedKeyBytes returns the distinct lengths that a run's prefix added to its keys. A key_size
 // includes the prefix, unless that leaves the keys in their slots.
-func addedKeyBytes(r *results.Record) []int {
+func addedKeyBytes(r *results.Record, excused int) []int {
 	prefix := []byte(r.Config.KeyPrefix)
-	length := len(seedInPrefix.ReplaceAllLiteral(prefix, []byte("slotbench:1:")))
+	length := len(prefix) - excused
 	families, _ := r.Config.Workload["families"].([]any)
 	if len(families) == 0 || slot.CRC16(prefix) == 0 {
 		return []int{length}

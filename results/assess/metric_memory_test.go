@@ -20,6 +20,7 @@ func TestLongerKeysChangeOnlyMemory(t *testing.T) {
 		{"just as long as..", today, "48", true},
 		{"just as long as..", today, nil, false},
 		{older, "slotbench:1000:", "48", false},
+		{today, slot.NeutralPrefix("slotbench:1700000000000:"), "48", true},
 		{today, slot.NeutralPrefix("slotbench:10:"), "48", false},
 	} {
 		workload := map[string]any{"families": []any{map[string]any{"key_size": c.keySize}}}
