@@ -433,6 +433,7 @@ func TestMigrateKeepsAKeyOfTheDestination(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
+	redis.WithRemedies(c)
 	moves, slots := plan(t, c, 1)
 	key := fill(t, clusterClient(t, c), slots, 3)[slots[0]][1]
 	ctx := testkit.Context(t)
@@ -490,6 +491,7 @@ func TestMigrateToAKilledNode(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	c := redistest.Launch(t, 3)
+	redis.WithRemedies(c)
 	moves, slots := plan(t, c, 1)
 	client := clusterClient(t, c)
 	fill(t, client, slots, 20)
