@@ -20,6 +20,9 @@ type advice struct {
 	Name  string  `json:"name"` // a key, a kind of keys or a hash tag
 	Share float64 `json:"share"`
 	Text  string  `json:"text"`
+
+	// If these are set, a terminal shows them in place of Text: the aside last, and only if there is room.
+	brief, aside string
 }
 
 // The report gives at most maxAdvice pieces of advice. The other constants are
@@ -88,7 +91,7 @@ func (r *Report) advise(s *keyset.Summary) {
 // suggest adds advice. The share is the fraction of all bytes or operations that
 // the change would affect.
 func (r *Report) suggest(name string, share float64, format string, args ...any) {
-	r.Advice = append(r.Advice, advice{name, share, fmt.Sprintf(format, args...)})
+	r.Advice = append(r.Advice, advice{Name: name, Share: share, Text: fmt.Sprintf(format, args...)})
 }
 
 // adviseTag looks for a hash tag that makes some node the fullest by a
@@ -114,9 +117,14 @@ func (r *Report) adviseTag(by keyset.Measure) bool {
 		node += " of " + human.Count(len(r.Nodes))
 	}
 	share := report.Share(a.first.Load, by.Of(r.Keys, r.Bytes, r.Ops))
-	r.suggest(a.first.Name, (a.MaxOverMean-a.without)/float64(len(r.Nodes)), "The hash tag %s puts %s of the %s into one slot, on node %s. "+
-		"Without such tags, the slot skew would be %s, not %s.",
-		a.first.Name, human.Percent(share), a.By, node, human.Ratio(a.without), human.Ratio(a.MaxOverMean))
+	fact := fmt.Sprintf("The hash tag %s puts %s of the %s into one slot", a.first.Name, human.Percent(share), a.By)
+	effect := fmt.Sprintf("the slot skew would be %s, not %s.", human.Ratio(a.without), human.Ratio(a.MaxOverMean))
+	r.suggest(a.first.Name, (a.MaxOverMean-a.without)/float64(len(r.Nodes)), "%s, on node %s. Without such tags, %s", fact, node, effect)
+	if by == r.focus && len(r.ByNodes) == 0 { // the first line of the report names the node
+		added := &r.Advice[len(r.Advice)-1]
+		added.brief = fact + "."
+		added.aside = fmt.Sprintf("Without tags such as %s, %s", a.first.Name, effect)
+	}
 	return true
 }
 

@@ -180,8 +180,14 @@ func (r *Report) adviceSections() []human.Section {
 	const title = "Findings"
 	items := lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) })
 	sections := []human.Section{{Only: human.OffTerminal, Title: title, Lead: items}}
-	for i, item := range items {
-		s := human.Section{Only: human.OnTerminal, Role: human.Detail, Lead: []human.Line{item}}
+	texts := lists.Map(r.Advice, func(a advice) string { return cmp.Or(a.brief, a.Text) })
+	for _, a := range r.Advice {
+		if a.aside != "" {
+			texts = append(texts, a.aside)
+		}
+	}
+	for i, text := range texts {
+		s := human.Section{Only: human.OnTerminal, Role: human.Detail, Lead: []human.Line{human.Item(text)}}
 		if i == 0 {
 			s.Title = title
 			s.Role = human.Body
