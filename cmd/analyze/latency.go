@@ -82,7 +82,7 @@ func newLatency(p *program) *cobra.Command {
 
 func (o *latencyOptions) validate(args []string) error {
 	if len(args) != 1 || !keyset.IsLive(args[0]) {
-		return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see " + shell.Program("analyze") + " latency --help)")
+		return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see %s latency --help)", shell.Program("analyze"))
 	}
 	f := &faults{}
 	o.connection.validate(f, args)

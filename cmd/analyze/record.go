@@ -52,7 +52,7 @@ func newRecord(p *program) *cobra.Command {
 		Example: recordExamples,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 || !keyset.IsLive(args[0]) {
-				return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see " + shell.Program("analyze") + " record --help)")
+				return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see %s record --help)", shell.Program("analyze"))
 			}
 			f := &faults{}
 			connection.validate(f, args)

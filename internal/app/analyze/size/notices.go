@@ -59,7 +59,7 @@ const justFits = 0.8
 func (r *Report) layoutNotices() (found notice.List) {
 	if r.Fits && !r.Size(r.chosen()).FitsUnplanned {
 		found.Addf(needsMigration, "It fits only after a slot migration, since a new cluster divides its slots evenly. "+
-			"--save-plan writes the moves for "+shell.Program("analyze")+" balance --plan.")
+			"--save-plan writes the moves for %s balance --plan.", shell.Program("analyze"))
 	}
 	for _, g := range firstOfEach(r.Bottlenecks) {
 		if g.Fill >= justFits && !r.MemoryFound {
