@@ -20,8 +20,9 @@ var presetGroups = []struct {
 	title string
 	names []string
 }{
-	{"to begin with", []string{"mixed", "uniform", "seed-write", "seed-slot"}},
+	{"to begin with", []string{"mixed", "uniform"}},
 	{"scenarios (synthetic)", []string{"e-commerce", "cart", "feed", "rate-limiter", "leaderboard", "session", "pubsub"}},
+	{"bulk writes and a single slot", []string{"seed-write", "seed-slot"}},
 	{"YCSB core, records as hashes", []string{"ycsb-a", "ycsb-b", "ycsb-c", "ycsb-d", "ycsb-e", "ycsb-f"}},
 	{"YCSB core, records as strings", []string{"ycsb-a-strings", "ycsb-b-strings", "ycsb-c-strings"}},
 	{"production caches and stores", []string{"meta-etc", "mixgraph", "cachelib-kvcache-reg"}},
