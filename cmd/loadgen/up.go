@@ -82,6 +82,7 @@ func (o *upOptions) up(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	err := o.system.With(ctx, func(cluster targets.Cluster) error {
+		resetSlowLogs(ctx, cluster)
 		if o.demo {
 			return demo.Run(ctx, cluster, func(planted demo.Keyspace) error { return o.announce(ctx, cluster, &planted) })
 		}
@@ -95,6 +96,18 @@ func (o *upOptions) up(ctx context.Context) error {
 		return fmt.Errorf("%w: choose another --port, or leave it out to get free ports", port)
 	}
 	return err
+}
+
+// resetSlowLogs removes the commands that have formed a new cluster, which analyze latency
+// would report as slow. It ignores errors, since a --server-arg may disable SLOWLOG.
+func resetSlowLogs(ctx context.Context, cluster targets.Cluster) {
+	topology, err := cluster.Topology(ctx)
+	if err != nil {
+		return
+	}
+	for node := range topology.Nodes {
+		_, _ = cluster.Command(ctx, node, "SLOWLOG", "RESET")
+	}
 }
 
 // upNode describes a launched node in the JSON output.

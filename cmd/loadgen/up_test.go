@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -68,5 +69,20 @@ func TestUpOnChosenPorts(t *testing.T) {
 		if s.Keys < 8000 {
 			t.Errorf("%s has %d keys when the addresses are printed, want about a third of 30,000", s.Addr, s.Keys)
 		}
+	}
+}
+
+func TestUpLeavesItsSetupOutOfTheSlowLog(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	_, up := bringUp(t, "--nodes", "2", "--server-arg", "slowlog-log-slower-than 0")
+	nodes, err := redis.Connect(t.Context(), "redis://"+up.Addrs[0], redis.AttachOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nodes.Close()
+	log, err := nodes.Do(t.Context(), 1, "SLOWLOG", "GET", 128)
+	if err != nil || strings.Contains(fmt.Sprint(log), "DFLYCLUSTER CONFIG") {
+		t.Errorf("slow log: %v (error: %v)", log, err)
 	}
 }
