@@ -107,7 +107,7 @@ func TestServerCountsTheReconnects(t *testing.T) {
 	if counted := *rec.Counters.Connections; counted < 150 || counted > 158 || rec.Totals.Errors > 0 || *rec.Client.Dropped > 0 {
 		t.Errorf("the server counted %d connections; %d errors, %d dropped", counted, rec.Totals.Errors, *rec.Client.Dropped)
 	}
-	reachWith(t, addr, "--reconnect-every", "4", "--driver", "go-redis").must(t, exitUsage, "need the wire driver")
+	reachWith(t, addr, "--reconnect-every", "4", "--driver", "go-redis").must(t, exitUsage, "need the default driver")
 }
 
 func TestTwemproxy(t *testing.T) {

@@ -58,7 +58,7 @@ much more it could have sent.`,
 func (o *calibrateOptions) run(cmd *cobra.Command) error {
 	switch driver := o.options.Client.Driver; {
 	case driver != "" && driver != engine.DriverWire:
-		return app.Usagef("--driver %s: only the wire driver can be calibrated", driver)
+		return app.Usagef("--driver %s: only the default driver can be calibrated", driver)
 	case o.trial <= 0:
 		return app.Usagef("--trial %s: want more than 0, such as 2s", o.trial)
 	}

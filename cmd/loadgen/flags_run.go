@@ -78,7 +78,7 @@ func registerClients(f *pflag.FlagSet, o *run.Options) {
 		f.BoolVar(&o.NoDiagnosis, "no-diagnosis", false, "do not read the nodes' counters and slow logs during the load; slow requests then stay unexplained")
 		f.BoolVar(&o.KeyNames, "key-names", false, "name the whole key of a slow command, not only its pattern")
 		f.DurationVar(&o.Client.Timeout, "timeout", engine.DefaultTimeout, "how long to wait for an answer; without this flag, a client library keeps its own default")
-		f.DurationVar(&o.Client.ConnectTimeout, "connect-timeout", targets.DefaultConnectTimeout, "how long a client of the wire driver waits for its connection and login")
+		f.DurationVar(&o.Client.ConnectTimeout, "connect-timeout", targets.DefaultConnectTimeout, "how long a client of the default driver waits for its connection and login")
 		f.DurationVar(&o.OutageLimit, "outage-limit", 0, "end the run if no node can be reached for this `time` "+
 			"(default: on existing servers, a timed load goes on to its end)")
 		f.StringVar(&o.Client.CPUs, "client-cpus", "", "`CPUs` for the threads, such as 0,2-3; Linux only (default: not pinned)")

@@ -117,7 +117,7 @@ func TestDriverFlags(t *testing.T) {
 		"--driver-option x=1":                           "client libraries",
 		"--driver redis-py --driver-option db=3":        "only database 0",
 		"--driver ioredis --driver-option keyPrefix=x:": "--key-prefix",
-		"--driver ioredis --spin on":                    "wire driver spins",
+		"--driver ioredis --spin on":                    "default driver spins",
 		"--driver ioredis --join nats://x:1":            "agents",
 		"--driver ioredis -w cart --requests 10":        "transactions",
 	} {

@@ -26,7 +26,7 @@ func progressLine(s engine.State) string { return fmt.Sprint(statusOf(s)) }
 func TestProgressLine(t *testing.T) {
 	hits := 0.875
 	line := progressLine(engine.State{Phase: "measuring", Share: 0.5, Requests: 1000, Errors: 3, OpsPerSec: 250, P50US: 100, P99US: 2000, HitRatio: &hits, Response: &results.LiveResponse{}})
-	for _, want := range []string{"measuring", "1000 requests", "250.0 ops/s", "p50 100 µs", "p99 2.00 ms", "87.5 % hits", "3 errors", "3 errors"} {
+	for _, want := range []string{"measuring", "1000 requests", "250 ops/s", "p50 100 µs", "p99 2.00 ms", "87.5 % hits", "3 errors", "3 errors"} {
 		if !strings.Contains(line, want) {
 			t.Errorf("progress line %q does not contain %q", line, want)
 		}
@@ -58,7 +58,7 @@ func TestLiveLineSaysHowFarACommandIs(t *testing.T) {
 	open := systems{existing: {movesIn(time.Second)}}.open
 	for line, want := range map[string]string{
 		runLine + "--duration 10s --rate 100":        `measuring  50 %  [45]s left`,
-		versusLine + "--rate 100":                    `start 2, about \d+s left: measuring +\d+ %`,
+		versusLine + "--rate 100":                    `repetition 2, about \d+s left: measuring +\d+ %`,
 		sweepLine + "--rate 100 --vary pipeline=1,2": `round 1 of 1, about \ds left: measuring +\d+ %`,
 		searchLine: `trying  load 2, +\d+ %`,
 		// Each slot takes a second, so six are left when the fifth begins.

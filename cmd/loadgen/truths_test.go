@@ -81,7 +81,7 @@ var truths = []truth{
 			gates: "19ms < p50 < 22ms, 19ms < service.p90 < 22ms"},
 		{line: runLine + "-c 1 -P 32", loads: openLoop, // one request at a time would give 50 ops/s
 			want: "p99_us=20200 verdict=VALID"},
-		{line: versusLine + "--primary p50 --quiet=false", loads: openLoop, says: "start 2, about ",
+		{line: versusLine + "--primary p50 --quiet=false", loads: openLoop, says: "repetition 2, about ",
 			want:  "p50_us=20100|10100 metric=p50 change_ratio=|0.5 outcome=|better verdict=VALID",
 			gates: "-55% < p50 < -45%"},
 		{line: runLine + "--rate 0 -c 2 --vs-flag '-P 4' --runs 1",
@@ -125,7 +125,7 @@ var truths = []truth{
 		{line: shardsLine + "--vary cores=1,2,4,8" + hotKey,
 			want: "skew_ratio=|1.5|2.5|4.5 throughput_ops_per_s=200|267|320|356 ceiling_ops_per_s=|267|320|356 " +
 				"efficiency_ratio=|0.667|0.4|0.222 ceiling_efficiency_ratio=|0.667|0.4|0.222 stopped_by=keys",
-			concludes: "and the keys allow 22 %. The keys stopped the curve"},
+			concludes: "and slot skew limits it to 22 %. The keys stopped the curve"},
 		{line: shardsLine + "--vary cores=2,4,8" + hotKey, // the first point is skewed too
 			want: "ceiling_ops_per_s=267|320|356 efficiency_ratio=|0.6|0.333 ceiling_efficiency_ratio=1|0.6|0.333 stopped_by=keys"},
 		{line: shardsLine + "--vary cores=2,4,8 --replicas 1 --read-from replica" + hotKey,

@@ -312,7 +312,7 @@ func TestUsageErrorsOfSubcommands(t *testing.T) {
 		"capacity --resolution 2":                             "resolution 2",
 		"capacity --searches 0":                               "0 searches",
 		"calibrate --target local:redis":                      "does not apply to calibrate",
-		"calibrate --driver go-redis":                         "only the wire driver",
+		"calibrate --driver go-redis":                         "only the default driver",
 		"run --event x":                                       "want at=WHEN",
 		"run --calibration /nowhere":                          "no such file",
 		"run --event at=1s,kill":                              "want at=WHEN",

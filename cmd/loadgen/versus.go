@@ -31,7 +31,7 @@ func newVersus(p *program) *cobra.Command {
 	o := &runCommand{program: p}
 	cmd := &cobra.Command{
 		Use:   "versus A B [C…]",
-		Short: "Find out which system is better, in a minute",
+		Short: "Find out which system is better, and how sure that is",
 		Long: `versus interleaves two or more systems in time slices of 10 ms, in random order,
 so that the machine's noise affects all of them alike. It restarts each of them
 many times, says how they differ and how sure that is, and ends early once that

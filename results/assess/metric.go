@@ -75,7 +75,7 @@ func (m *Metric) sourceIn(rec *results.Record) *Metric {
 // has changed between them, or returns "".
 func (m *Metric) MethodsDiffer(a, b *results.Record) string {
 	if x, y := mover(a), mover(b); m.ofMover && x != "" && y != "" && x != y {
-		return fmt.Sprintf("different versions of loadgen's slot mover (%s and %s)", x, y)
+		return fmt.Sprintf("different versions of loadgen's migration code (%s and %s)", x, y)
 	}
 	if m.during && migrated(a) && migrated(b) && (a.Outside == nil) != (b.Outside == nil) {
 		return "different versions of loadgen, the older of which counted requests from before the first slot opened"

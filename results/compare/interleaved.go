@@ -202,7 +202,7 @@ func (s *Summary) InTurns() bool { return len(s.runs) > 0 && s.runs[0].Record.Tu
 func (c *Comparison) lengthWarnings() notice.List {
 	base := &c.Sides[0]
 	if why := base.tooShort(); why != "" {
-		return notice.List{slicesTooShort.New(why + ": the results leave that out; without --turns, loadgen chooses longer turns or whole runs")}
+		return notice.List{slicesTooShort.New(why + ": the results leave that out; without --turns, loadgen chooses longer time slices or whole runs")}
 	}
 	if t := base.runs[0].Record.Turns; t != nil && t.Lengthened != "" {
 		return notice.List{slicesLengthened.New(t.Lengthened)}
@@ -246,7 +246,7 @@ func (c *Comparison) turnWarnings() (warnings notice.List) {
 		}
 		away /= runs
 		if away > awayLimit {
-			warnings.Add(busyBetweenSlices.Newf("%s used %.0f %% of a CPU outside its turns, while other systems were measured (for example for snapshots, expiry or replicas): "+
+			warnings.Add(busyBetweenSlices.Newf("%s used %.0f %% of a CPU outside its time slices, while other systems were measured (for example for snapshots, expiry or replicas): "+
 				"this slows the others down, not only itself; turn that off, or launch one system at a time with loadgen A B --runs 10", side.title(), 100*away).About(side.Name))
 		} else if forks > 0 {
 			warnings.Add(forkedInSlices.Newf("%s forked %s, for snapshots or the like: its child processes also work in the time slices of the other systems",

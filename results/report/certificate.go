@@ -17,7 +17,7 @@ import (
 // the figures that most readers need.
 func certificateSection(rec *results.Record) human.Section {
 	c := rec.Certificate
-	if c == nil || c.Samples == 0 {
+	if !showsFidelity(rec) {
 		return human.Section{}
 	}
 	t := human.Facts()
@@ -159,7 +159,7 @@ func distributionsPicture(rec *results.Record) []human.Picture {
 	for _, s := range all[:min(len(all), maxSpreads)] {
 		panels.Panels = append(panels.Panels, s.panel())
 	}
-	return picture("certificate", panels, spreadTable(all))
+	return picture(sectionCertificate, panels, spreadTable(all))
 }
 
 func (s distribution) panel() plot.Curves {

@@ -10,7 +10,7 @@ import (
 
 func configText(rec *results.Record) string {
 	c := rec.Config
-	text := fmt.Sprintf("%s driver, %s", c.Driver, human.Counted(c.Threads, "thread"))
+	text := fmt.Sprintf("--driver %s, %s", c.Driver, human.Counted(c.Threads, "thread"))
 	if rec.Replay == nil { // the keys come from the trace
 		text += ", " + human.Counted(c.Keys, "key")
 	}

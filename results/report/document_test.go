@@ -15,7 +15,7 @@ func TestLoadWithoutARate(t *testing.T) {
 		t.Errorf("loadText = %q, want it to say that the rate was not settled", got)
 	}
 	rec.Config.RatePerSec = 20
-	if got := loadText(rec); !strings.HasPrefix(got, "poisson arrivals at 20.00 ops/s") {
-		t.Errorf("loadText = %q, want a rate of 20.00 ops/s", got)
+	if got := loadText(rec); !strings.HasPrefix(got, "poisson arrivals at 20 ops/s") {
+		t.Errorf("loadText = %q, want a rate of 20 ops/s", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/output"
+	"slotbench/internal/text/plot"
 	"slotbench/results"
 )
 
@@ -44,5 +45,10 @@ func Files(rec *results.Record, path string) ([]File, error) {
 	addIf(rec.Totals.ServiceHDR != "", FileService, func(w io.Writer) error { return hgrm(w, rec.Totals.ServiceHDR) })
 	addIf(len(rec.Intervals) > 0, FileLog, func(w io.Writer) error { return HDRLog(w, rec) })
 	files, err := out.Files()
+	if !showsFidelity(rec) { // otherwise the Markdown has brought the picture
+		for _, p := range distributionsPicture(rec) {
+			files = append(files, output.File{Name: p.Name + ".svg", Content: []byte(plot.File(p.Image))})
+		}
+	}
 	return lists.Map(files, func(f output.File) File { return File(f) }), err
 }

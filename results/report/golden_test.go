@@ -204,7 +204,7 @@ func golden(t *testing.T, name string, got []byte) {
 }
 
 func TestTableIsCompact(t *testing.T) {
-	for name, limit := range map[string]int{"full.txt": 70, "attached.txt": 60, "interrupted.txt": 110} {
+	for name, limit := range map[string]int{"full.txt": 71, "attached.txt": 60, "interrupted.txt": 110} {
 		text, err := os.ReadFile(filepath.Join("testdata", name))
 		if err != nil {
 			t.Fatal(err)

@@ -56,7 +56,7 @@ type rowKind int
 
 const (
 	mainRow    rowKind = iota + 1 // throughput, p99, migration time or slot skew
-	adviceRow                     // it only names a flag
+	minorRow                      // a low screen goes without it
 	verdictRow                    // it says that a system has no result
 	worseRow                      // it is only there because a system is worse in it
 )

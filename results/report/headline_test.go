@@ -32,6 +32,12 @@ func TestHeadlineCells(t *testing.T) {
 		r.Migrations = nil
 		r.Config.MigrateSlots = 0
 	})
+	rerun := func(low, high float64) *results.Record {
+		return changed(full, func(r *results.Record) { r.Probe.LowPerSec, r.Probe.HighPerSec = low, high })
+	}
+	if hasRow(runHeadline(existing).rows, "migration") {
+		t.Error("a row only names a flag")
+	}
 	for _, c := range []struct {
 		want    string // the beginning of a line
 		records all
@@ -47,7 +53,11 @@ func TestHeadlineCells(t *testing.T) {
 		{"p99 in migration|max 13.6 ms*", all{migrated()}},
 		{"median of|3 moves|1 move", all{migrated(), full()}},
 		{"redirects|44 MOVED, 137 ASK|131 MOVED, 412 ASK", all{migrated(), full()}},
-		{"data rate|0.742 MB/s|44 MOVED, 137 ASK per move", all{migrated()}},
+		{"data rate|742 kB/s|", all{migrated()}},
+		{"redirects|181|44 MOVED, 137 ASK per move", all{migrated()}},
+		{"To time a slot migration, add --migrate 100.", all{existing}},
+		{"peak throughput|40,000 ops/s|", all{rerun(28_000, 58_000)}},
+		{"peak throughput|40,100 ops/s|", all{rerun(39_700, 40_400)}},
 		{"lost writes|unknown", all{neverBack()}},
 	} {
 		lines := headlineLines(runsHeadline(c.records))
@@ -78,7 +88,7 @@ func TestThroughputOutsideAndInAMigration(t *testing.T) {
 		rec  *results.Record
 		want string
 	}{
-		"closed loop":     {closed, `^throughput outside migration\|20,000 ops/s.*whole run: 20,010 ops/s\nthroughput in migration\|17.00 ops/s\|$`},
+		"closed loop":     {closed, `^throughput outside migration\|20,000 ops/s.*whole run: 20,010 ops/s\nthroughput in migration\|17 ops/s\|$`},
 		"a stall":         {changed(migrated, served(20_000)), `^throughput outside migration\|20,000 .*\nthroughput in migration\|10,000 ops/s\|$`},
 		"kept its rate":   {changed(migrated, served(39_900)), `^throughput\|20,010 ops/s\|.*$`},
 		"an older record": {&older, `^throughput\|20,010 ops/s\*\|.*$`},
@@ -100,7 +110,7 @@ func TestEveryPlaceHasTheMigrationTimeOfTheTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := strings.Join(strings.Fields(page.String()), " ") // without the non-breaking spaces
-	for _, want := range []string{"in ≥421 ms (median of 3 moves), ≤", "≤0.742 MB/s"} {
+	for _, want := range []string{"in ≥421 ms (median of 3 moves), ≤", "≤742 kB/s"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
 		}
@@ -148,7 +158,7 @@ func TestManySystemsGetARowEach(t *testing.T) {
 
 func TestATinyScreenKeepsTheFourFigures(t *testing.T) {
 	text := summary(t, migrated(), Options{Width: 40, Height: 5})
-	for _, figure := range []string{"40,070 ops/s", "807 µs", "421 ms", "1.031"} {
+	for _, figure := range []string{"40,000 ops/s", "807 µs", "421 ms", "1.031"} {
 		if !strings.Contains(text, figure) {
 			t.Errorf("no %s in:\n%s", figure, text)
 		}
@@ -166,5 +176,17 @@ func TestSeveralRunsFitAScreen(t *testing.T) {
 	err := WriteRuns(&out, FormatTable, []*results.Record{full(), full()}, nil, Options{Width: 80, Height: 24})
 	if err != nil || strings.Count(out.String(), "\n") > 23 {
 		t.Errorf("%v:\n%s", err, &out)
+	}
+}
+
+func TestMarkdownIsTheSameOnATerminal(t *testing.T) {
+	var piped, shown strings.Builder
+	for out, width := range map[*strings.Builder]int{&piped: 0, &shown: 80} {
+		if err := Markdown(out, migrated(), Options{Width: width}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if shown.String() != piped.String() {
+		t.Errorf("on a terminal:\n%s\nin a pipe:\n%s", &shown, &piped)
 	}
 }

@@ -88,8 +88,6 @@ func (h *headline) rateChoice() string {
 	switch {
 	case h.all(closedLoop) && !h.isOneRun(): // a remark says it
 		return "closed loop"
-	case h.shared(givenRateText) != "":
-		return "rate as given"
 	case !h.all(assess.RateIsChosen):
 		return ""
 	case !h.all(func(rec *results.Record) bool { return rec.Config.RatePerSec == h.columns[0].first().Config.RatePerSec }):

@@ -16,6 +16,26 @@ func hint(purpose string, command shell.Line) human.Line {
 	return human.Line{Text: purpose + ":", Script: "  " + shell.Join(command)}
 }
 
+// migrateHint names the flag that gives the table a migration time, if it has none.
+func (h *headline) migrateHint() []human.Line {
+	if hasRow(h.rows, "migration") || !h.all(couldMigrate) {
+		return nil
+	}
+	return human.Say("To time a slot migration, add --migrate 100.")
+}
+
+// shortest returns a command without the words that do not change what it measures: the
+// name of the default command, and the flags that only shape its output.
+func shortest(line shell.Line) shell.Line {
+	if len(line) > 1 && line[1] == "run" {
+		line = slices.Concat(line[:1], line[2:])
+	}
+	return slices.DeleteFunc(line.Without("--format"), func(word string) bool {
+		flag, _, _ := strings.Cut(word, "=")
+		return flag == "--quiet" || flag == "--details" || flag == "--files"
+	})
+}
+
 // atomicHint gives the user's command with atomic migration, for the systems that have one and did not use it.
 func (h *headline) atomicHint() (hints []human.Line) {
 	var records []*results.Record
@@ -38,7 +58,7 @@ func (h *headline) atomicHint() (hints []human.Line) {
 		}
 		names := lists.Map(able, func(rec *results.Record) string { return TargetName(rec.Target) })
 		subject := upperFirst(human.Enumerate(slices.Compact(names), "and"))
-		hints = append(hints, hint(subject+" can also move slots atomically", line))
+		hints = append(hints, hint(subject+" can also move slots atomically", shortest(line)))
 	}
 	return hints
 }

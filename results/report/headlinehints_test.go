@@ -22,7 +22,7 @@ func TestHintAtAtomicMigration(t *testing.T) {
 	}
 	const both = `loadgen local:redis 'local:redis --binary "my redis"'`
 	for want, records := range map[string][]*results.Record{
-		"loadgen local:redis -w 'a b' --strategy atomic":                          {run("./loadgen local:redis --out taken -w 'a b'", "8")},
+		"loadgen local:redis -w 'a b' --strategy atomic":                          {run("./loadgen run --quiet local:redis --format md --files=false --out taken -w 'a b'", "8")},
 		both + " --strategy atomic":                                               {run(both, "8"), run(both, "8", "--binary", "my redis")},
 		`loadgen local:redis 'local:redis --binary "my redis" --strategy atomic'`: {run(both, "7"), run(both, "8", "--binary", "my redis")},
 		"": {run("loadgen local:redis --strategy key-by-key", "8"), run("loadgen local:redis", "7")},

@@ -42,7 +42,7 @@ const softBreak = "\t"
 func (h *headline) section(width int, room squeeze) human.Section {
 	s := human.Section{ID: tables.HeadlineID, Role: human.Answer, Layout: human.Large, Lead: h.conditions(room)}
 	rows := slices.DeleteFunc(slices.Clone(h.rows), func(r row) bool {
-		return (r.kind == adviceRow && room >= withoutAdvice) || (r.kind == worseRow && room >= withoutCommands && !h.concludesOn(r.metric))
+		return (r.kind == minorRow && room >= withoutMinorRows) || (r.kind == worseRow && room >= withoutCommands && !h.concludesOn(r.metric))
 	})
 	texts := lists.Map(rows, printed)
 	grid := append([][]string{append([]string{""}, lists.Map(h.heads, title)...)}, gridOf(texts)...)
@@ -283,7 +283,7 @@ func (h *headline) hints() human.Section {
 	if slices.ContainsFunc(h.records(), skewIsNotTheUsers) {
 		legend = append(legend, human.Say(generatedSkewText)...)
 	}
-	return human.Section{ID: tables.HintsID, Role: human.Detail, Notes: slices.Concat(legend, h.atomicHint(), h.realMoveHint())}
+	return human.Section{ID: tables.HintsID, Role: human.Detail, Notes: slices.Concat(legend, h.migrateHint(), h.atomicHint(), h.realMoveHint())}
 }
 
 func transposed(grid [][]string) [][]string {

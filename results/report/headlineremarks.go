@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -16,7 +17,7 @@ import (
 // single run, or the interval of repeated ones.
 func (c *column) remark(metric string) string {
 	switch {
-	case metric == "migration.rate", metric == "redirects":
+	case metric == "redirects":
 		return c.redirectsText()
 	case c.side != nil && metric == "migration":
 		return clauses(tables.Method(c.first()), c.medianText(), c.intervalText(metric))
@@ -86,7 +87,17 @@ func spreadText(p *results.Phase) string {
 	if p.HighPerSec == 0 {
 		return ""
 	}
-	return fmt.Sprintf("a rerun may give %s to %s", human.Significant(p.LowPerSec, 2), human.Significant(p.HighPerSec, 2))
+	digits := peakDigits(p)
+	return fmt.Sprintf("a rerun may give %s to %s", human.Significant(p.LowPerSec, digits), human.Significant(p.HighPerSec, digits))
+}
+
+// peakDigits returns the significant digits of a peak and its range: two, or three if a rerun would hardly change the second.
+func peakDigits(p *results.Phase) int {
+	secondDigit := math.Pow(10, math.Floor(math.Log10(p.OpsPerSec))-1)
+	if p.HighPerSec-p.LowPerSec < 2*secondDigit {
+		return 3
+	}
+	return 2
 }
 
 // latencyLoadText says under which load the latency was measured.
@@ -154,10 +165,7 @@ func (c *column) medianText() string {
 // redirectsText counts the redirects of one move.
 func (c *column) redirectsText() string {
 	kinds := strings.ReplaceAll(c.redirectKinds().text, softBreak, " ")
-	switch all := c.figure("redirects"); {
-	case kinds == "" && all.Known && all.Kind == assess.Measured:
-		return "no redirects"
-	case kinds != "" && c.counts.MedianOfMoves > 1:
+	if kinds != "" && c.counts.MedianOfMoves > 1 {
 		return kinds + " per move"
 	}
 	return kinds

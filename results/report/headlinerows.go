@@ -115,6 +115,10 @@ func (h *headline) throughputRows() []row {
 	}
 	peak, own := h.figures(metric).as(mainRow), h.ordinaryRow("throughput", hasOwnRate, isSlowedByMigration)
 	peak.title = metricTitle("capacity")
+	if c := h.columns[0]; h.isOneRun() && c.figure(metric).IsShown() && orZero(c.first().Probe).HighPerSec > 0 {
+		f := c.figure(metric)
+		peak.cells[0].text = f.Mark() + human.Significant(f.Value, peakDigits(c.first().Probe)) + " ops/s"
+	}
 	if peak.isEmpty() {
 		own.kind = mainRow
 	}
@@ -197,9 +201,9 @@ func (h *headline) rateRow() row {
 	})
 }
 
-// migrationRow returns the time of the migrations, or why a cluster has none.
+// migrationRow returns the time of the migrations, or why a cluster has none. There is no row if no system was to migrate.
 func (h *headline) migrationRow() row {
-	r := h.figures("migration").as(adviceRow)
+	r := h.figures("migration")
 	for i, c := range h.columns {
 		switch rec := c.first(); {
 		case slices.ContainsFunc(c.records, migrationFailed):
@@ -209,14 +213,19 @@ func (h *headline) migrationRow() row {
 		case rec.Unfinished:
 		case rec.Config.MigrateSlots > 0:
 			r.cells[i] = wordsCell("migration", "none moved")
-		case !rec.Target.Launched && rec.Target.Mode == "cluster" && rec.NodesAtStart() > 1 && len(rec.Events) == 0:
+		case couldMigrate(rec):
 			r.cells[i].text = "needs --migrate 100"
 		}
-		if r.cells[i].values != nil {
-			r.kind = mainRow
-		}
 	}
-	return r
+	if !slices.ContainsFunc(r.cells, func(c cell) bool { return c.values != nil }) {
+		return row{}
+	}
+	return r.as(mainRow)
+}
+
+// couldMigrate reports whether a run has left an existing cluster alone, where slots move only on request.
+func couldMigrate(rec *results.Record) bool {
+	return !rec.Unfinished && !rec.Target.Launched && rec.Target.Mode == "cluster" && rec.NodesAtStart() > 1 && len(rec.Events) == 0
 }
 
 // noteRoundTrips marks a migration time that says more about the distance than about the servers.
@@ -286,11 +295,17 @@ func movedCell(c *column) (moved cell) {
 	return moved
 }
 
-// redirectsRow returns the redirects of one move. The only system has them next to its data rate, if it has one.
+// redirectsRow returns the redirects of one move. The only system has their kinds as a remark.
 func (h *headline) redirectsRow() row {
-	r := h.figuresIf("redirects", func(c *column) bool { return !h.hasRemarks() || !c.figure("migration.rate").Known }).indented()
+	r := h.figures("redirects").indented()
+	if h.hasRemarks() {
+		if len(r.cells[0].marks) == 0 { // a footnote needs its row
+			r.kind = minorRow
+		}
+		return r
+	}
 	for i, c := range h.columns {
-		if kinds := c.redirectKinds(); r.cells[i].text != "" && !h.hasRemarks() {
+		if kinds := c.redirectKinds(); r.cells[i].text != "" {
 			r.cells[i].text = cmp.Or(kinds.text, r.cells[i].text)
 			r.cells[i].values = kinds.values
 		}

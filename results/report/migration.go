@@ -46,7 +46,7 @@ func migrationTable(m results.Migration, hits string, readBack bool) *human.Tabl
 		With("migration_s", tables.If(m.Observed.WhyLonger() == "", m.Seconds)).WithAdded("migration_median_of", m.TimedMoves()).
 		WithAdded("bounds", bounds))
 	if m.ServerSeconds > 0 {
-		t.Add("servers' time", human.Seconds(m.ServerSeconds)+" in MIGRATE; mover: "+m.Mover)
+		t.Add("servers' time", human.Seconds(m.ServerSeconds)+" in MIGRATE")
 	}
 	if m.OpenMillis > 0 {
 		t.Add("open slot", "for up to "+human.Millis(m.OpenMillis)+"; multi-key commands may fail meanwhile")

@@ -96,7 +96,7 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 		Name:   "report",
 		Tables: []string{human.Summary, tables.SheetName, "latency", "migrations", "stages", "phases", "deliveries", "replicas", "stalls", "account", "skew", "agents", gate.TableName},
 		Document: func(view output.View) *human.Document {
-			o.Path = paths[0]
+			o := Options{Width: view.Width, Path: paths[0], Page: o.Page} // only a terminal has a width
 			switch view.Medium {
 			case human.InCSV:
 				return runsTables(records, paths)

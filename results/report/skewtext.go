@@ -49,9 +49,11 @@ func skewRemark(rec *results.Record, changed bool) string {
 	what, chance := "busiest node / mean", ""
 	if skewIsNotTheUsers(rec) {
 		what = "of the generated load"
+	} else if rec.Replay == nil {
+		what += " of the generated load"
 	}
 	if changed {
-		what += ", before → after the moves"
+		what += ", before → after"
 	}
 	if high := rec.Skew.Ops.BandHigh; high > 0 {
 		chance = "by chance ≤" + human.Ratio(high)

@@ -25,8 +25,8 @@ func slotsFindingOf(rec *results.Record) string {
 
 func TestUnequalSlotsAreNoChance(t *testing.T) {
 	for bandHigh, want := range map[float64]string{
-		1.1: "busiest node / mean; by chance ≤1.100; unequal slots alone give 1.500",
-		1.6: "busiest node / mean; unequal slots alone give 1.500", // an older record
+		1.1: "busiest node / mean of the generated load; by chance ≤1.100; unequal slots alone give 1.500",
+		1.6: "busiest node / mean of the generated load; unequal slots alone give 1.500", // an older record
 	} {
 		rec := skewedRun(6, results.NodeSkew{Nodes: 2, MaxOverMean: 1.5, BandHigh: bandHigh}, 9, 9, 9, 9, 9, 9, 9, 9)
 		rec.Target.Launched = true

@@ -74,8 +74,8 @@ type squeeze int
 
 const (
 	whole             squeeze = iota
-	withoutAdvice             // the row that only names a flag
 	withoutGaps               // empty lines
+	withoutMinorRows          // the redirects of the only system
 	withoutCommands           // a line says where they are; a comparison loses each worseRow that no conclusion names
 	withFewWarnings           // the gravest, and a count of the others
 	withoutConditions         // all but the load

@@ -52,7 +52,7 @@ func migrated() *results.Record {
 // of a terminal with 24 rows.
 func TestSummaryOnASmallScreen(t *testing.T) {
 	o := Options{Path: "runs/x/run.json", Page: "runs/x/report.html", Height: 24}
-	if text := summary(t, migrated(), o); strings.Count(text, "\n") > 23 || !strings.Contains(text, "40,070 ops/s") {
+	if text := summary(t, migrated(), o); strings.Count(text, "\n") > 23 || !strings.Contains(text, "40,000 ops/s") {
 		t.Errorf("want the default run to fit, with its throughput; got:\n%s", text)
 	}
 	for name, want := range map[string][]string{

@@ -34,7 +34,7 @@ func Calibration(c *results.CalibrationFile, path string) *human.Document {
 		latency.Notes = append(latency.Notes, human.Say("Saved as "+path)...)
 	}
 	return &human.Document{
-		Title: fmt.Sprintf("the load generator by itself: %s, %s driver, %s × pipeline %d, %s, %s that do nothing",
+		Title: fmt.Sprintf("the load generator by itself: %s, --driver %s, %s × pipeline %d, %s, %s that do nothing",
 			c.Workload, c.Driver, human.Counted(c.Connections, "connection"), c.Pipeline, human.Counted(c.Threads, "thread"), human.Counted(c.Nodes, "responder")),
 		Origin:   human.Origin{Subject: "loadgen on " + c.Machine, Time: c.Measured, Version: c.Tool},
 		Notices:  notices,

@@ -20,7 +20,7 @@ const (
 // remedies says how to send the operations that are skipped for a reason.
 var remedies = map[skip]string{
 	skipConnection: "a replay keeps its connections open, unless --reconnect-every is given",
-	skipNoClients:  "replay from files with the wire driver",
+	skipNoClients:  "replay from files with the default driver",
 	skipCrossSlot:  "replay on a standalone server, or give the keys a common hash tag",
 	skipUnconfined: "replay on an empty server, or accept that with --overwrite",
 }

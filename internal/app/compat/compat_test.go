@@ -210,6 +210,11 @@ func TestHints(t *testing.T) {
 			}
 		}
 	}
+	for name := range needless {
+		if hint := Hint(name); !strings.HasPrefix(hint, name+" is not needed") {
+			t.Errorf("the hint for %s is %q", name, hint)
+		}
+	}
 	if hint := Hint("--rps"); !strings.Contains(hint, "--rate") || !strings.HasSuffix(hint, "with loadgen redis-benchmark") || Hint("--other") != "" {
 		t.Errorf("hints: %q, %q", hint, Hint("--other"))
 	}

@@ -23,7 +23,6 @@ var spellings = map[string]string{
 	"--sni":                                 "--tls-server-name",
 	"--insecure":                            "--tls-skip-verify",
 	"-3 --protocol":                         "--resp 3",
-	"--cluster --cluster-mode":              "no flag, because it recognises a cluster",
 	"-t":                                    "--threads, or --command for a test",
 	"-x --run-count":                        "--runs",
 	"-k --reconnect-interval":               "--reconnect-every",
@@ -32,8 +31,6 @@ var spellings = map[string]string{
 	"--command-ratio":                       "--command-weight",
 	"--rfr --read-preference":               "--read-from",
 	"--randomize":                           "--seed",
-	"--distinct-client-seed":                "no flag, because every client has its own keys",
-	"--hide-histogram":                      "no flag, because it prints no histogram",
 	"--wait-ratio --num-slaves":             "--wait-replicas",
 	"--multi-key-get":                       "--command 'MGET {key} {key}'",
 	"--expiry-range":                        "--command 'SETEX {key} {number:60-120} {value}'",
@@ -41,10 +38,21 @@ var spellings = map[string]string{
 	"--key-minimum --key-stddev --key-zipf-exp": "a field in a workload file",
 }
 
+// needless says why loadgen run has nothing in place of some options.
+var needless = map[string]string{
+	"--cluster":              "clusters are detected",
+	"--cluster-mode":         "clusters are detected",
+	"--distinct-client-seed": "every client has its own seed",
+	"--hide-histogram":       "no histogram is printed",
+}
+
 // Hint returns what loadgen run has in place of an option of memtier_benchmark or
 // redis-benchmark, or "" if the name is no such option.
 func Hint(name string) string {
 	ours := ""
+	if why, found := needless[name]; found {
+		ours = name + " is not needed: " + why + ". "
+	}
 	for names, instead := range spellings {
 		if slices.Contains(strings.Fields(names), name) {
 			ours = "loadgen has " + instead + ". "

@@ -44,10 +44,10 @@ func (s *Setup) checkDriver() error {
 	case s.WaitReplicas > 0 && s.Client.Driver == engine.DriverGoRedis:
 		return app.Usagef("--wait-replicas with --driver go-redis: go-redis sends WAIT to any node, not to the node that received the write")
 	case (s.ReconnectEvery != 0 || s.ConnectRamp != 0) && s.Client.Driver != engine.DriverWire:
-		return app.Usagef("--reconnect-every and --connect-ramp need the wire driver: %s manages its connections itself",
+		return app.Usagef("--reconnect-every and --connect-ramp need the default driver: %s manages its connections itself",
 			s.Client.Driver)
 	case s.Client.ConnectTimeout != 0 && s.Client.Driver != engine.DriverWire:
-		return app.Usagef("--connect-timeout needs the wire driver: %s manages its connections itself", s.Client.Driver)
+		return app.Usagef("--connect-timeout needs the default driver: %s manages its connections itself", s.Client.Driver)
 	case s.OutageLimit < 0:
 		return app.Usagef("--outage-limit %s: want a positive time", s.OutageLimit)
 	case s.WaitLimit != 0 && s.WaitReplicas == 0:
@@ -55,7 +55,7 @@ func (s *Setup) checkDriver() error {
 	case !slices.Contains([]string{client.SpinAuto, "on", "off"}, s.Client.Spin):
 		return app.Usagef("--spin %q: want auto, on or off", s.Client.Spin)
 	case s.Client.Driver == engine.DriverGoRedis && s.Client.Spin == "on":
-		return app.Usagef("--spin on: only the wire driver spins")
+		return app.Usagef("--spin on: only the default driver spins")
 	case s.Client.Driver == engine.DriverGoRedis && (s.Client.Threads != 0 || s.Client.CPUs != ""):
 		return app.Usagef("--threads and --client-cpus: the go-redis driver uses goroutines, not its own threads")
 	case s.Client.RESP != 2 && s.Client.RESP != 3:

@@ -39,9 +39,9 @@ func (s *Setup) checkLibrary() (err error) {
 	case !strings.HasPrefix(s.Client.Driver, execDriver) && !slices.Contains(names, s.Client.Driver):
 		return app.Usagef("--driver %q: want wire, go-redis, %s, or exec:COMMAND", s.Client.Driver, strings.Join(names, ", "))
 	case s.WaitReplicas > 0:
-		return app.Usagef("--wait-replicas with --driver %s: only the wire driver sends WAIT to the node that has the write", s.Client.Driver)
+		return app.Usagef("--wait-replicas with --driver %s: only the default driver sends WAIT to the node that has the write", s.Client.Driver)
 	case s.Client.Spin == "on":
-		return app.Usagef("--spin on: only the wire driver spins")
+		return app.Usagef("--spin on: only the default driver spins")
 	case s.Agents.Shared():
 		return app.Usagef("--join, --listen with --driver %s: agents use wire or go-redis", s.Client.Driver)
 	}

@@ -57,8 +57,13 @@ var multiples = map[string]float64{"": 1, "k": 1e3, "M": 1e6}
 func daysText(days float64) string  { return human.Seconds(days * typed.Day.Seconds()) }
 func cpuText(micros float64) string { return human.Micros(micros) + "/op" }
 
-// dataRateText keeps to MB/s, in which the products publish their migrations.
-func dataRateText(bytesPerSec float64) string { return human.Significant(bytesPerSec/1e6, 3) + " MB/s" }
+// dataRateText keeps to MB/s, in which the products publish their migrations, unless that would be less than 1.
+func dataRateText(bytesPerSec float64) string {
+	if kB := bytesPerSec / 1e3; kB > 0 && math.Round(kB) < 1e3 {
+		return human.MeanCount(kB) + " kB/s"
+	}
+	return human.Significant(bytesPerSec/1e6, 3) + " MB/s"
+}
 
 func countText(n float64) string {
 	if n != math.Trunc(n) || n > size.MaxWhole {

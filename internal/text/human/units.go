@@ -159,12 +159,16 @@ func Rate(perSecond float64) string {
 }
 
 // Ops is like Rate, but names the unit: "20,010 ops/s". It is for sentences; a table
-// has the unit in its head, or uses Rate.
+// has the unit in its head, or uses Rate. A fraction has no zeros at its end: "500 ops/s".
 func Ops(perSecond float64) string {
-	if text := Number(perSecond); text != None {
-		return text + " ops/s"
+	text := Number(perSecond)
+	if text == None {
+		return None
 	}
-	return None
+	if strings.Contains(text, ".") {
+		text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+	}
+	return text + " ops/s"
 }
 
 // Percent returns a share as a percentage, with two decimals below 1 %, one

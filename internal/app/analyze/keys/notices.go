@@ -22,7 +22,7 @@ func (r *Report) ownNotices(s *keyset.Summary) (found notice.List) {
 		found.Addf(unownedSlots, "No node owns %s, which hold %s.", human.Counted(r.OrphanSlots, "slot"), human.Counted(r.OrphanKeys, "key"))
 	}
 	if r.SlotsGuessed {
-		found.Addf(report.SlotsGuessed, "The slot ranges of the nodes are unknown, so their size is not examined as a cause: --topology tells them.")
+		found.Addf(report.SlotsGuessed, "The slot ranges of the nodes are unknown. Give --topology to check whether their sizes are a cause.")
 	}
 	if r.SlotsOnly {
 		found.Addf(slotsOnly, "Slot statistics contain no keys. The bands of random hashing are therefore computed as if the keys of a slot "+

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets/admin"
 )
@@ -15,10 +17,28 @@ import (
 // "writes 100,000 keys (34 MB), and saturates the server for 3 s".
 func (s *Statement) Summary() string {
 	parts := slices.Concat([]string{s.keysText()}, lists.Map(s.Objects, Object.text))
-	if len(s.run.Events) > 0 {
-		parts = append(parts, "carries out "+s.eventsText())
+	for _, event := range s.run.Events {
+		parts = append(parts, eventAction(event, s.run.Target.Attached()))
 	}
 	return strings.Join(parts, ", ") + ", and " + s.loadText(s.run.RaisesConnections)
+}
+
+// eventAction says what an event does, as a predicate. Only an existing cluster gets its slots back.
+func eventAction(text string, existing bool) string {
+	e, err := timeline.Parse(text)
+	if err != nil || e.Kind != timeline.Migrate {
+		return "runs the event '" + text + "'"
+	}
+	slots := human.Counted(e.Slots, "slot")
+	if e.AllSlots {
+		slots = "all slots of node " + e.From
+	} else if len(e.Ranges) > 0 {
+		slots = "slots " + slot.Text(e.Ranges)
+	}
+	if existing && !e.Keep {
+		return "moves " + slots + " (with any keys of yours) away and back"
+	}
+	return "moves " + slots + " (with any keys of yours) for good"
 }
 
 // Question describes the run, and what it needs consent for.
@@ -46,7 +66,7 @@ func (s *Statement) Question() string {
 		}
 	}
 	if flags, _ := s.Flags(); len(flags) > 0 {
-		text += " Yes stands for " + human.Enumerate(flags, "and") + "."
+		text += " A script would need " + human.Enumerate(flags, "and") + "."
 	}
 	return text
 }

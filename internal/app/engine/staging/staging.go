@@ -105,7 +105,7 @@ func caveats(o *replay.Options, s Settings) notice.List {
 	switch {
 	case !s.KeepsClients:
 		notices.Addf(clientsMixed, "the recorded clients lose their order, pipelines and transactions, "+
-			"which need the wire driver, without --connect-ramp")
+			"which need the default driver, without --connect-ramp")
 	case s.Connections > o.Clients:
 		notices.Addf(fewerClients, "--connections is only a limit: the replay has %s, as recorded; --amplify multiplies them",
 			human.Counted(o.Clients, "client"))

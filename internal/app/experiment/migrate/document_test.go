@@ -34,7 +34,7 @@ func TestRunsOfOlderReleasesStandSideBySide(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"migration time 2.00 s 500 ms –", "method key by key atomic –", "VALID VALID no result*", "* it is too old",
-		"median of 5 moves 5 moves", "probes added up to 20.00 ops/s"} {
+		"median of 5 moves 5 moves", "probes added up to 20 ops/s"} {
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("want %q in:\n%s", want, &out)
 		}

@@ -241,7 +241,7 @@ func (e *Experiment) ask(ctx context.Context, runner *run.Runner, s System, stra
 	if err != nil || question.Text == "" {
 		return question, err
 	}
-	return question, e.Confirm(ctx, fmt.Sprintf("%s This is the largest of the runs. Each lasts until its slots have moved to another node, "+
+	return question, e.Confirm(ctx, fmt.Sprintf("%s Each run lasts until its slots have moved to another node, "+
 		"with the keys that they hold, and then moves them back.", question.Text))
 }
 

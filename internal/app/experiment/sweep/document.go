@@ -190,7 +190,7 @@ func (r *Result) section(c *Curve) human.Section {
 	}
 	efficiencyHead := "efficiency"
 	if r.scales() { // the first table has the efficiency
-		efficiencyHead = "keys allow"
+		efficiencyHead = "skew limit"
 	}
 	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", efficiencyHead, "against", "CPUs used", beside, "verdict").
 		Numbers(0).Texts(8).Named(human.Summary)
@@ -287,7 +287,7 @@ func (r *Result) notes() []string {
 			"; in brackets if one of its points was limited, so that it is not the server's")
 	}
 	if r.has(func(p Point) bool { return p.Ceiling != nil }) {
-		notes = append(notes, "keys allow: the efficiency of perfect shards, which can be no faster than their busiest node")
+		notes = append(notes, "skew limit: the efficiency of perfect shards, which can be no faster than their busiest node")
 	}
 	if r.has(func(p Point) bool { return p.doubt == ByCores }) {
 		notes = append(notes, fmt.Sprintf("few cores: the servers had more threads than loadgen left them of this machine's %s",

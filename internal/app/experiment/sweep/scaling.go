@@ -70,7 +70,7 @@ func (r *Result) scalingText(c *Curve) (text string) {
 	if last.Efficiency != nil && c.Points[0].speaks() {
 		text = fmt.Sprintf(" Its efficiency at cores %s is %s", last.Value, last.Efficiency.text(wholePercent))
 		if allowed := last.CeilingEfficiency; allowed != nil && *allowed < 1-levelWithin {
-			text += ", and the keys allow " + wholePercent(*allowed)
+			text += ", and slot skew limits it to " + wholePercent(*allowed)
 		}
 		text += "."
 	}

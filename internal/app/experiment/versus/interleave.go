@@ -242,7 +242,7 @@ func (s *series) heading(kept time.Time, made int, interim string) live.Series {
 	if s.Most == 0 {
 		return live.Counted("start", made, s.Runs, kept, interim)
 	}
-	next := live.Series{Count: fmt.Sprint("start ", made+1), Name: interim}
+	next := live.Series{Count: fmt.Sprint("repetition ", made+1), Name: interim}
 	if made > 0 { // only a start shows whether the necessary ones fit into the time
 		next.Left = max(live.Counted("start", made, compare.MinRuns, kept, interim).Left+s.cleanUp, s.Most-time.Since(s.began))
 	}
@@ -296,7 +296,7 @@ func (s *series) startAll(ctx context.Context, parts []*experiment.Runner, sched
 	if ctx.Err() != nil {
 		failed.err = nil
 	}
-	if err := s.failIf(failed.side, fmt.Sprintf("start %d", n+1), failed.err); err != nil {
+	if err := s.failIf(failed.side, fmt.Sprintf("repetition %d", n+1), failed.err); err != nil {
 		return err
 	}
 	for i, record := range records {
