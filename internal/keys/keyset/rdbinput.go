@@ -142,11 +142,11 @@ func (d *dump) read(ctx context.Context, workers []*worker) (err error) {
 	}
 	for first := true; ; first = false {
 		e, err := d.skimmer.Next()
-		if errors.Is(err, io.EOF) {
-			d.reportProgress(d.skimmer.Offset())
-			return nil
-		}
 		if err != nil {
+			if errors.Is(err, io.EOF) {
+				d.reportProgress(d.skimmer.Offset())
+				return nil
+			}
 			return err
 		}
 		if first && d.in.origins != nil { // the header has been read

@@ -245,10 +245,27 @@ func (w *worker) addKey(e *Key) (added bool) {
 	}
 	if e.HasBytes {
 		w.sums.HasBytes = true
-		w.sums.byteSquares.addSquare(e.Bytes)
 	}
 	if e.HasOps {
 		w.sums.HasOps = true
+	}
+	if !w.o.BinsOnly {
+		w.addStatistics(e)
+	}
+	e.Count = 1
+	e.slot = 1 + w.place(e.Text, e.Bytes, e.Ops)
+	w.show(e)
+	e.slot = 0 // the callers reuse e
+	w.threads.AddKey(e.home, e.Text, e.Bytes, e.Ops)
+	return true
+}
+
+// addStatistics adds a key to the squares, the Values and the heaviest keys.
+func (w *worker) addStatistics(e *Key) {
+	if e.HasBytes {
+		w.sums.byteSquares.addSquare(e.Bytes)
+	}
+	if e.HasOps {
 		w.sums.opSquares.addSquare(e.Ops)
 	}
 	if e.HasKind {
@@ -266,9 +283,4 @@ func (w *worker) addKey(e *Key) (added bool) {
 		}
 	}
 	w.weights.add(e)
-	e.Count = 1
-	w.show(e)
-	w.place(e.Text, e.Bytes, e.Ops)
-	w.threads.AddKey(e.home, e.Text, e.Bytes, e.Ops)
-	return true
 }

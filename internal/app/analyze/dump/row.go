@@ -30,8 +30,11 @@ type Row struct {
 	Idle     *uint64  `json:"idle,omitempty"` // seconds since the last use
 }
 
-// expiryLayout is the format in which redis-rdb-tools writes expiry timestamps.
-const expiryLayout = "2006-01-02T15:04:05.000"
+// The format in which redis-rdb-tools writes expiry timestamps.
+const (
+	dateLayout   = "2006-01-02T"
+	expiryLayout = dateLayout + "15:04:05.000"
+)
 
 // NewRow returns the row of a key. The topology may be nil.
 func NewRow(k *keyset.Key, t *slot.Topology) Row {

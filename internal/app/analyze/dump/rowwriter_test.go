@@ -2,7 +2,9 @@ package dump
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -37,8 +39,19 @@ func FuzzRowWriter(f *testing.F) {
 		NewRowWriter("csv", nil, false).Write(&got, keys)
 		cells, err := csv.NewReader(&got).Read()
 		name = strings.ReplaceAll(human.SheetText(name), "\r\n", "\n") // as the reader does
-		if err != nil || len(cells) != len(keyset.RowColumns) || cells[2] != name || cells[7] != row.Expiry {
-			t.Errorf("got %q for %+v, error %v", cells, row, err)
+		if err != nil || len(cells) != len(keyset.RowColumns) || cells[2] != name {
+			t.Fatalf("got %q for %+v, error %v", cells, row, err)
+		}
+		var fields map[string]json.RawMessage
+		if err := json.Unmarshal(want.Bytes(), &fields); err != nil {
+			t.Fatal(err)
+		}
+		inJSON := map[string]string{"size_in_bytes": "bytes", "num_elements": "elements"}
+		for i, column := range keyset.RowColumns {
+			field := strings.Trim(string(fields[cmp.Or(inJSON[column], column)]), `"`)
+			if column != "key" && cells[i] != field {
+				t.Errorf("%s: %q in CSV, but %q in JSON", column, cells[i], field)
+			}
 		}
 	})
 }
