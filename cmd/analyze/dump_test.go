@@ -116,7 +116,9 @@ func TestFilters(t *testing.T) {
 func TestRowsForATerminal(t *testing.T) {
 	for _, format := range []string{"csv", "jsonl"} {
 		var out bytes.Buffer
-		dump.NewRowWriter(format, nil, true).Write(&out, []keyset.Key{{Text: []byte("a\x1b[41m")}, {Text: []byte("b\u009b2J\a")}})
+		rows := dump.NewRowWriter(format, nil, true)
+		rows.Write(&out, &keyset.Key{Text: []byte("a\x1b[41m")})
+		rows.Write(&out, &keyset.Key{Text: []byte("b\u009b2J\a")})
 		if strings.ContainsAny(out.String(), "\x1b\u009b\a") || !strings.Contains(out.String(), `x1b[41m`) {
 			t.Errorf("%s: %q", format, out.String())
 		}

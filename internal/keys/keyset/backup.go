@@ -88,7 +88,7 @@ func (s *Summary) addInventory(o *Options) {
 func FindNodes(ctx context.Context, v *inventory.Inventory, format Format, threads int) {
 	const headBytes = 1 << 20
 	bySlot := func(input string, stdin io.Reader) []uint64 {
-		s, _ := Read(ctx, []string{input}, Options{Format: format, Threads: threads, Stdin: stdin}) // the real reading reports errors
+		s, _ := Read(ctx, []string{input}, Options{Format: format, Threads: threads, Stdin: stdin, BinsOnly: true}) // the real reading reports errors
 		return s.Bins.BySlot(Keys, slot.DefaultCount)
 	}
 	v.FindNodesInRows(func(path string) *inventory.RowNodes { return nodesOfRows(ctx, v, path) })

@@ -21,22 +21,22 @@ func FuzzRowWriter(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, name string, n uint32, bits uint8) {
 		has := func(bit int) bool { return bits>>bit&1 == 0 }
-		keys := []keyset.Key{{
+		key := &keyset.Key{
 			Text: []byte(name), Bytes: uint64(n), Ops: 3, Elements: uint64(n % 3), DB: 12, TTL: keyset.TTLClass(n % 3),
 			LeftMillis: int64(n), ExpireMillis: int64(n) * 1_000_003,
 			HasDB: has(0), HasKind: has(1), HasTTL: has(2), HasBytes: has(3), HasOps: has(4), Estimated: !has(7),
-		}}
+		}
 		if has(5) {
-			keys[0].SetIdle(time.Minute)
+			key.SetIdle(time.Minute)
 		}
 		var got, want bytes.Buffer
-		row := NewRow(&keys[0], nil)
-		NewRowWriter("jsonl", nil, false).Write(&got, keys)
+		row := NewRow(key, nil)
+		NewRowWriter("jsonl", nil, false).Write(&got, key)
 		if err := report.NewJSONEncoder(&want).Encode(row); err != nil || got.String() != want.String() {
 			t.Errorf("got %s, want %s, error %v", &got, &want, err)
 		}
 		got.Reset()
-		NewRowWriter("csv", nil, false).Write(&got, keys)
+		NewRowWriter("csv", nil, false).Write(&got, key)
 		cells, err := csv.NewReader(&got).Read()
 		name = strings.ReplaceAll(human.SheetText(name), "\r\n", "\n") // as the reader does
 		if err != nil || len(cells) != len(keyset.RowColumns) || cells[2] != name {

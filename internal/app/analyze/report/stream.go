@@ -50,24 +50,6 @@ type batch struct {
 	done  chan struct{}
 }
 
-func newBatch() *batch {
-	return &batch{
-		keys:  make([]keyset.Key, 0, batchKeys),
-		names: make([]byte, 0, 2*batchBytes),
-		done:  make(chan struct{}, 1),
-	}
-}
-
-// add adds a copy of a key. The batch must have fewer than batchKeys.
-func (b *batch) add(k *keyset.Key) {
-	names := append(b.names, k.Text...)
-	b.keys = b.keys[:len(b.keys)+1] // append would copy the key twice
-	added := &b.keys[len(b.keys)-1]
-	*added = *k
-	added.Text = names[len(b.names):len(names):len(names)]
-	b.names = names
-}
-
 // NewStream returns a Stream that writes to w. The caller must close it.
 func NewStream(w io.Writer, o StreamOptions) *Stream {
 	workers := runtime.GOMAXPROCS(0)
@@ -75,7 +57,7 @@ func NewStream(w io.Writer, o StreamOptions) *Stream {
 		StreamOptions: o,
 		work:          make(chan *batch, batchesPerWorker*workers),
 		order:         make(chan *batch, batchesPerWorker*workers),
-		free:          sync.Pool{New: func() any { return newBatch() }},
+		free:          sync.Pool{New: func() any { return &batch{names: make([]byte, 0, 2*batchBytes), done: make(chan struct{}, 1)} }},
 		written:       make(chan error, 1),
 	}
 	for range workers {
@@ -97,7 +79,10 @@ func (s *Stream) Visit() func(*keyset.Key) {
 	b := s.free.Get().(*batch)
 	s.batches = append(s.batches, &b)
 	return func(k *keyset.Key) {
-		b.add(k)
+		from := len(b.names)
+		b.names = append(b.names, k.Text...)
+		b.keys = append(b.keys, *k)
+		b.keys[len(b.keys)-1].Text = b.names[from:len(b.names):len(b.names)]
 		if len(b.keys) == batchKeys || len(b.names) >= batchBytes {
 			s.send(b)
 			b = s.free.Get().(*batch)
