@@ -19,6 +19,12 @@ func (e *Elements) Next() (part Reply, ok bool) {
 	if e.pending <= 0 {
 		return Reply{}, false
 	}
+	rest := e.raw[e.at:]
+	if kind, text, n, size := usualElement(rest); size > 0 {
+		e.pending += int64(n) - 1
+		e.at += size
+		return Reply{Kind: kind, Text: text, Len: n, Raw: rest[:size]}, true
+	}
 	part, more, next, err := element(e.raw, e.at)
 	if err != nil || next == 0 || next > len(e.raw) {
 		e.pending = 0

@@ -59,9 +59,11 @@ type ReplyReader struct {
 // cannot be read further.
 func (d *ReplyReader) Next(buf []byte) (reply Reply, size int, err error) {
 	if d.at == 0 {
-		if text, size := wholeBulk(buf); size > 0 {
-			d.need = 0
-			return Reply{Kind: Bulk, Text: text, Raw: buf[:size]}, size, nil
+		if kind, text, n, head := usualElement(buf); head > 0 {
+			if size := skipUsual(buf, head, n); size > 0 {
+				d.need = 0
+				return Reply{Kind: kind, Text: text, Len: n, Raw: buf[:size]}, size, nil
+			}
 		}
 		// This is a fast path for replies that consist of one complete element.
 		reply, more, next, err := element(buf, 0)
@@ -106,31 +108,57 @@ func (d *ReplyReader) Next(buf []byte) (reply Reply, size int, err error) {
 // reply, at the start of buf. It returns 0 for anything else, which the caller
 // must read with Next.
 func (d *ReplyReader) Bulk(buf []byte) (size int) {
-	_, size = wholeBulk(buf)
-	if size > 0 {
-		d.need = 0
+	if len(buf) == 0 || Kind(buf[0]) != Bulk {
+		return 0
 	}
+	kind, _, _, size := usualElement(buf)
+	if kind != Bulk {
+		return 0
+	}
+	d.need = 0
 	return size
 }
 
-// wholeBulk is the fast path for a complete, well-formed bulk string. For
-// anything else, it returns size 0. The caller must then use element, which
-// reads or rejects the input.
-func wholeBulk(buf []byte) (text []byte, size int) {
-	if len(buf) < 5 || buf[0] != byte(Bulk) {
-		return nil, 0
+// usualElement is the fast path for a complete, well-formed bulk string, null bulk string,
+// or head of an array of n elements. For anything else, it returns zeros. The caller must
+// then use element, which reads or rejects the input.
+func usualElement(buf []byte) (kind Kind, text []byte, n, size int) {
+	const null = "$-1\r\n"
+	if len(buf) < len(null) || Kind(buf[0]) != Bulk && Kind(buf[0]) != Array {
+		return 0, nil, 0, 0
 	}
 	length, at := 0, 1
 	for at < 9 && at < len(buf) && buf[at] >= '0' && buf[at] <= '9' {
 		length = length*10 + int(buf[at]-'0')
 		at++
 	}
-	end := at + 2 + length
-	if at == 1 || buf[1] == '0' && at > 2 || end+2 > len(buf) ||
-		buf[at] != '\r' || buf[at+1] != '\n' || buf[end] != '\r' || buf[end+1] != '\n' {
-		return nil, 0
+	if at == 1 && string(buf[:len(null)]) == null {
+		return Null, nil, 0, len(null)
 	}
-	return buf[at+2 : end : end], end + 2
+	if at == 1 || buf[1] == '0' && at > 2 || at+2 > len(buf) || string(buf[at:at+2]) != "\r\n" {
+		return 0, nil, 0, 0
+	}
+	if Kind(buf[0]) == Array {
+		return Array, nil, length, at + 2
+	}
+	end := at + 2 + length
+	if end+2 > len(buf) || string(buf[end:end+2]) != "\r\n" {
+		return 0, nil, 0, 0
+	}
+	return Bulk, buf[at+2 : end : end], 0, end + 2
+}
+
+// skipUsual returns the end of n bulk strings or nulls that begin at buf[at], or 0 if
+// anything else stands there.
+func skipUsual(buf []byte, at, n int) int {
+	for range n {
+		_, _, nested, size := usualElement(buf[at:])
+		if size == 0 || nested > 0 {
+			return 0
+		}
+		at += size
+	}
+	return at
 }
 
 // count updates d.pending after an element was read: the element is done, and

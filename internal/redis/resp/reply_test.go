@@ -159,6 +159,20 @@ func FuzzReplyReader(f *testing.F) {
 	})
 }
 
+// FuzzUsualElement holds the fast path against the general one.
+func FuzzUsualElement(f *testing.F) {
+	for _, seed := range []string{"$3\r\nabc\r\n", "$-1\r\n", "*12\r\n:1", "*-1\r\n", "*01\r\n:1\r\n", "$1\r\nab\r\n", "$0\r\n\r", "*\r\n\r\n"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, buf []byte) {
+		kind, text, n, size := usualElement(buf)
+		want, _, next, err := element(buf, 0)
+		if size > 0 && (err != nil || size > len(buf) || size != next || kind != want.Kind || n != want.Len || !slices.Equal(text, want.Text)) {
+			t.Errorf("%q: %c %q, %d elements, %d bytes; want %+v, %d bytes, %v", buf, kind, text, n, size, want, next, err)
+		}
+	})
+}
+
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte("*2\r\n%1\r\n+a\r\n:1\r\n$1\r\nx\r\n"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
