@@ -12,10 +12,11 @@ import (
 // requests made one by one.
 func TestBatchesEqualSingleRequests(t *testing.T) {
 	t.Parallel()
+	const checked = benchmarkHead + "checked: true\noperations: [{command: SET}, {command: GET}]"
 	compared := 0
-	for _, text := range []string{everything, collections, benchmarkHead + "operations: [{command: GET}]\npopularity: {kind: zipf}"} {
+	for _, text := range []string{everything, collections, checked, benchmarkHead + "operations: [{command: GET}]\npopularity: {kind: zipf}"} {
 		w := mustParse(t, text, Options{Seed: 5, Streams: 3})
-		if w.load.hasForms {
+		if w.load.unbatched && text != checked {
 			continue
 		}
 		compared++

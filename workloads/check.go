@@ -65,7 +65,7 @@ func parseExpect(text string) (texts [][]byte) {
 
 // answer checks a whole answer and returns an error class, or "" if the answer
 // is correct. The caller has already handled errors and null answers.
-func (c check) answer(r *request.Request, raw []byte) string {
+func (c *check) answer(r *request.Request, raw []byte) string {
 	elements := resp.ElementsOf(raw)
 	first, ok := elements.Next()
 	switch {

@@ -84,6 +84,9 @@ func writeLoad(out io.Writer, w *Workload) {
 				writeRequest(out, &fill)
 			}
 		}
+		if w.ChecksAnswers() {
+			continue // TestBatchesEqualSingleRequests covers their batches
+		}
 		var batch request.Batch
 		for n := 1; n < 8 && source.(request.BatchSource).NextBatch(&batch, n); n++ {
 			for j := range batch.Items {

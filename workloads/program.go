@@ -14,8 +14,10 @@ type program struct {
 	requests []*requestProgram
 	picks    []pick // what a stream chooses from
 	choice   choice // draws an index of picks
-	hasForms bool   // a request has a request.Form, so requests cannot be made in batches
 	cursors  int    // number of cursors that a stream needs
+
+	unbatched bool                           // a request is a transaction or calls a script, which a request.Batch cannot hold
+	checks    *[request.MaxOps]*request.Form // the other forms, as in request.Batch
 
 	clientRules
 	keyspace *keyspace // the keys of command lines; nil if the keys belong to families
@@ -212,7 +214,16 @@ var (
 func (p *program) add(r *requestProgram) {
 	r.link()
 	p.requests = append(p.requests, r)
-	p.hasForms = p.hasForms || r.form != nil
+	switch f := r.form; {
+	case f == nil:
+	case f.Answers > 1 || f.Script != "":
+		p.unbatched = true
+	default:
+		if p.checks == nil {
+			p.checks = new([request.MaxOps]*request.Form)
+		}
+		p.checks[r.op] = f
+	}
 }
 
 // link joins the calls to the request's code. Neighbouring constant bytes become one step.

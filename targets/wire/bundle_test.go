@@ -23,6 +23,9 @@ type batches struct {
 
 func (b *batches) NextBatch(into *request.Batch, n int) bool {
 	into.Stream, into.Seq = b.stream, b.made+1
+	if b.form != nil {
+		into.Forms = &[request.MaxOps]*request.Form{b.form}
+	}
 	for range n {
 		b.one.Frame = into.Room()
 		b.Next(&b.one)
@@ -62,6 +65,14 @@ func (v *erratic) serve(k *conn, command []string) (string, int64) {
 	return reply, at
 }
 
+// rejectsSome fails requests by their key and their reply.
+var rejectsSome = &request.Form{Answers: 1, Check: func(r *request.Request, raw []byte) string {
+	if (slot.Of(r.Key())+slot.Of(raw))%9 == 0 {
+		return request.ClassForeign
+	}
+	return ""
+}}
+
 // play runs a phase on an erratic cluster, with or without bundles. It
 // returns the recorded requests.
 func play(t *testing.T, seed uint64, nodes int, batched bool) (ended []request.Request, sent int64) {
@@ -87,6 +98,9 @@ func play(t *testing.T, seed uint64, nodes int, batched bool) (ended []request.R
 	load := closedLoad(5, 1+int(seed%20), 500)
 	for _, stream := range load.Streams[:2] { // the replies to some of their requests are inspected
 		stream.Source.(*keySource).verbs = []string{"GET", "GET", "STRLEN", "STRLEN", "GET"}
+	}
+	for _, stream := range load.Streams[1:3] {
+		stream.Source.(*keySource).form = rejectsSome
 	}
 	if batched {
 		for i := range load.Streams {
@@ -119,6 +133,7 @@ func play(t *testing.T, seed uint64, nodes int, batched bool) (ended []request.R
 func TestBundlesEndAsFlights(t *testing.T) {
 	t.Parallel()
 	statuses := map[request.Status]int{}
+	rejected := 0
 	for seed := range uint64(24) {
 		nodes := 1 + 2*int(seed%2)
 		want, sent := play(t, seed, nodes, false)
@@ -131,7 +146,13 @@ func TestBundlesEndAsFlights(t *testing.T) {
 				t.Fatalf("seed %d: outcomes differ:\nflight %+v\nbundle %+v", seed, want[i], got[i])
 			}
 			statuses[got[i].Status]++
+			if got[i].Err == request.ClassForeign {
+				rejected++
+			}
 		}
+	}
+	if rejected == 0 {
+		t.Error("no reply failed its check")
 	}
 	for _, status := range []request.Status{request.OK, request.Miss, request.Failed, request.Unknown} {
 		if statuses[status] == 0 {

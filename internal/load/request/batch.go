@@ -6,12 +6,14 @@ import "slotbench/internal/redis/slot"
 // sent in one piece. It stores their common fields once. In a closed loop with
 // a pipeline, this saves most of the work for each request.
 //
-// The requests have no Form and were not redirected.
+// The requests were not redirected. Their forms have one answer and a Check, which reads
+// only the frame and the key of its request.
 type Batch struct {
 	Stream int32
 	Seq    uint64 // sequence number of the first request made for the batch
 	Frames []byte // the requests' frames, one after the other
 	Items  []Item
+	Forms  *[MaxOps]*Form // by Op, shared with the Source; nil if no request has a form
 
 	// The outcome that all requests share, as in Outcome.
 	Node                                 int16
@@ -64,7 +66,7 @@ func RecordBatch(sink Sink, worker int, b *Batch) {
 }
 
 // Empty removes all requests and keeps the memory.
-func (b *Batch) Empty() { b.Frames, b.Items = b.Frames[:0], b.Items[:0] }
+func (b *Batch) Empty() { b.Frames, b.Items, b.Forms = b.Frames[:0], b.Items[:0], nil }
 
 // Room returns an empty slice at the end of Frames. If a Source appends a
 // request's frame to it, Add need not copy the frame.
@@ -91,6 +93,9 @@ func (b *Batch) Request(i int) *Request {
 	r.Op, r.Write, r.Slot, r.Stream, r.Seq = e.Op, e.Write, e.Slot, b.Stream, b.Seq+uint64(e.Nth)
 	r.Frame, r.KeyAt, r.KeyLen = b.Frames[e.At:e.End:e.End], int(e.KeyAt), int(e.KeyLen)
 	r.Due, r.Form = b.Due, nil
+	if b.Forms != nil {
+		r.Form = b.Forms[e.Op]
+	}
 	r.Outcome = Outcome{
 		Status: e.Status, Node: b.Node, BytesIn: e.BytesIn, Lookups: e.Lookups,
 		Ready: b.Ready, Written: b.Written, FirstByte: b.FirstByte, Done: b.Done,

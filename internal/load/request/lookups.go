@@ -1,6 +1,8 @@
 package request
 
 import (
+	"bytes"
+
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/resp"
 )
@@ -49,20 +51,29 @@ func Plain(frame []byte) bool {
 
 // Inspector finds the lookups of requests. It keeps memory from one request to
 // the next, so each worker needs its own. The zero value is ready.
-type Inspector struct{ args [][]byte }
+type Inspector struct {
+	args   [][]byte
+	latest []knownCommand // by Op
+}
+
+// knownCommand spares looking up a command that an operation sends again and again.
+type knownCommand struct {
+	head     []byte // its frame, up to the end of its name
+	evidence keyspec.Evidence
+}
 
 // Inspect sets the lookups of a request that was answered without an error.
 // answer is the whole answer in RESP, whose strings may be cut. It is nil if
 // the driver knows only that the answer was not null.
 func (in *Inspector) Inspect(r *Request, answer []byte) {
-	r.Lookups, r.Status = in.Outcome(r.Frame, r.Write, r.Status, answer)
+	r.Lookups, r.Status = in.Outcome(r.Op, r.Frame, r.Write, r.Status, answer)
 }
 
 // Outcome is Inspect for a request that is part of a batch. It returns the
 // lookups and the status. The status becomes Miss if a read found none of its
 // keys.
-func (in *Inspector) Outcome(frame []byte, write bool, status Status, answer []byte) (Lookups, Status) {
-	found := in.found(frame, write, answer)
+func (in *Inspector) Outcome(op Op, frame []byte, write bool, status Status, answer []byte) (Lookups, Status) {
+	found := in.found(op, frame, write, answer)
 	if status == OK && !write && found.Misses > 0 && found.Hits+found.Undecided == 0 {
 		status = Miss
 	}
@@ -70,20 +81,24 @@ func (in *Inspector) Outcome(frame []byte, write bool, status Status, answer []b
 }
 
 // found adds up the lookups of a command, or of the commands in a transaction.
-func (in *Inspector) found(frame []byte, write bool, answer []byte) (sum keyspec.Found) {
+func (in *Inspector) found(op Op, frame []byte, write bool, answer []byte) (sum keyspec.Found) {
 	const multi = "*1\r\n$5\r\nMULTI\r\n"
 	parts := resp.ElementsOf(answer)
 	if len(frame) < len(multi) || string(frame[:len(multi)]) != multi {
-		if name := commandName(frame); write && !keyspec.ReadsWhileWriting(name) {
+		evidence := in.evidence(op, frame)
+		if write && evidence == 0 {
 			return sum // spares parsing the values of most writes
 		}
-		in.next(frame)
-		return keyspec.Lookups(in.args, &parts)
+		return evidence.Lookups(&parts, func() [][]byte {
+			in.next(frame)
+			return in.args
+		})
 	}
 	parts.Next() // the head of EXEC's array
 	for frame = in.next(frame[len(multi):]); len(frame) > 0; frame = in.next(frame) {
-		own := parts
-		sum.Add(keyspec.Lookups(in.args, &own))
+		if own := parts; len(in.args) > 0 {
+			sum.Add(keyspec.EvidenceOf(in.args[0]).Lookups(&own, func() [][]byte { return in.args }))
+		}
 		skipReply(&parts)
 	}
 	return sum
@@ -101,12 +116,20 @@ func (in *Inspector) next(frame []byte) (rest []byte) {
 	return frame[size:]
 }
 
-// commandName returns the first word of a frame.
-func commandName(frame []byte) []byte {
-	words := resp.ElementsOf(frame)
-	words.Next() // the head of the array
-	name, _ := words.Next()
-	return name.Text
+// evidence returns that of the first command in a frame of an operation.
+func (in *Inspector) evidence(op Op, frame []byte) keyspec.Evidence {
+	for len(in.latest) <= int(op) {
+		in.latest = append(in.latest, knownCommand{})
+	}
+	known := &in.latest[op]
+	if len(known.head) == 0 || !bytes.HasPrefix(frame, known.head) {
+		words := resp.ElementsOf(frame)
+		array, _ := words.Next()
+		name, _ := words.Next()
+		known.head = append(known.head[:0], frame[:len(array.Raw)+len(name.Raw)]...)
+		known.evidence = keyspec.EvidenceOf(name.Text)
+	}
+	return known.evidence
 }
 
 // skipReply passes over one reply with all its elements.

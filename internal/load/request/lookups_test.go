@@ -30,6 +30,7 @@ var reads = map[int]string{
 }
 
 func TestLookupsAreThoseThatAServerCounts(t *testing.T) {
+	var inspector request.Inspector // all commands are one operation, as in a replay
 	for _, protocol := range []string{"2", "3"} {
 		conn := peer.Dial(t, peer.Start(t))
 		conn.Do("HELLO", protocol)
@@ -41,7 +42,7 @@ func TestLookupsAreThoseThatAServerCounts(t *testing.T) {
 				args := strings.Fields(command)
 				conn.Do("CONFIG", "RESETSTAT")
 				r := request.Request{Frame: resp.AppendCommand(nil, args...), Write: keyspec.Named(strings.ToUpper(args[0])).Writes()}
-				new(request.Inspector).Inspect(&r, conn.Do(args...))
+				inspector.Inspect(&r, conn.Do(args...))
 				got, info := r.Lookups.Found(), conn.Text("INFO", "stats")
 				hits, misses := counter(info, "keyspace_hits"), counter(info, "keyspace_misses")
 				if got.Undecided != undecided || got.Hits > hits || got.Misses > misses || got.Hits+got.Misses+undecided != hits+misses {

@@ -99,7 +99,7 @@ type Command struct {
 	Answer Answer // to that form
 
 	specs      []spec
-	evidence   evidence
+	evidence   Evidence
 	newOptions []string // those that it got after Redis 7.0
 }
 

@@ -25,11 +25,11 @@ func (f *Found) Add(other Found) {
 	f.Undecided += other.Undecided
 }
 
-// evidence is the way in which a reply shows whether a key exists.
-type evidence uint8
+// Evidence is the way in which a reply shows whether a key exists.
+type Evidence uint8
 
 const (
-	noEvidence     evidence = iota // the reply does not show it
+	noEvidence     Evidence = iota // the reply does not show it
 	nullIsMiss                     // GET
 	emptyIsMiss                    // HGETALL: a collection without elements does not exist
 	valueIsHit                     // HGET: null may mean a missing field
@@ -42,7 +42,8 @@ const (
 	noneIsMiss                     // TYPE
 )
 
-func evidenceOf(name []byte) evidence {
+// EvidenceOf returns the evidence in the replies to a command, or 0 if they hold none.
+func EvidenceOf(name []byte) Evidence {
 	var scratch [maxName]byte
 	if len(name) > maxName {
 		return noEvidence
@@ -52,21 +53,18 @@ func evidenceOf(name []byte) evidence {
 
 // ReadsWhileWriting reports whether a command that writes also counts as a
 // read of its key, as GETEX does.
-func ReadsWhileWriting(name []byte) bool { return evidenceOf(name) != noEvidence }
+func ReadsWhileWriting(name []byte) bool { return EvidenceOf(name) != noEvidence }
 
-// Lookups returns the keys that a command read, as its reply shows them. args
-// begins with the command's name. reply stands before the command's reply, which
-// is no error. If it has no parts, the reply is only known not to be null.
+// Lookups returns the keys that a command with this evidence read, as its reply shows them.
+// reply stands before the command's reply, which is no error. If it has no parts, the reply
+// is only known not to be null. args returns the command's name and arguments; it is not
+// called if the reply says it all.
 //
 // Writes, scripts and commands without keys read nothing, except the writes of
 // ReadsWhileWriting.
-func Lookups(args [][]byte, reply *resp.Elements) Found {
-	if len(args) < 2 {
-		return Found{}
-	}
-	kind := evidenceOf(args[0])
+func (kind Evidence) Lookups(reply *resp.Elements, args func() [][]byte) Found {
 	if kind == rankRange {
-		kind = rangeEvidence(args)
+		kind = rangeEvidence(args())
 	}
 	head, known := reply.Next()
 	switch {
@@ -75,7 +73,7 @@ func Lookups(args [][]byte, reply *resp.Elements) Found {
 	case kind == valueIsHit:
 		return oneKey(head.Kind != resp.Null, Found{Undecided: 1})
 	case kind == noEvidence || !known:
-		return Found{Undecided: keysRead(args)}
+		return Found{Undecided: keysRead(args())}
 	}
 	switch kind {
 	case emptyIsMiss:
@@ -87,7 +85,7 @@ func Lookups(args [][]byte, reply *resp.Elements) Found {
 	case noneIsMiss:
 		return oneKey(string(head.Text) != "none", Found{Misses: 1})
 	case countOfKeys:
-		return someKeys(head, len(args)-1)
+		return someKeys(head, max(0, len(args())-1))
 	}
 	return byElements(kind, head.Len, reply)
 }
@@ -110,7 +108,7 @@ func someKeys(reply resp.Reply, keys int) Found {
 }
 
 // byElements reads the n elements of an array.
-func byElements(kind evidence, n int, elements *resp.Elements) (found Found) {
+func byElements(kind Evidence, n int, elements *resp.Elements) (found Found) {
 	for range n {
 		element, ok := elements.Next()
 		switch {
@@ -142,7 +140,7 @@ func hasContent(reply resp.Reply) bool {
 
 // rangeEvidence returns the evidence of a command that reads a range. Only a
 // range of ranks that holds the first or the last element is never empty.
-func rangeEvidence(args [][]byte) evidence {
+func rangeEvidence(args [][]byte) Evidence {
 	if len(args) < 4 {
 		return contentIsHit
 	}
