@@ -18,7 +18,11 @@ type elements struct {
 	hex      bool
 	low      uint64 // lowest score
 	span     uint64
+	encoded  [][]byte // the first names as bulk strings
 }
+
+// maxEncodedElements limits the names that are encoded in advance to what stays in a cache.
+const maxEncodedElements = 128
 
 // The defaults of collections.
 const (
@@ -62,6 +66,11 @@ func newElements(f *Family) elements {
 	}
 	low, high, _ := parseSpan(cmp.Or(f.Scores, defaultScores))
 	e.low, e.span = uint64(low), uint64(high-low)
+	for n := range min(e.universe, maxEncodedElements) {
+		var m writer
+		m.element(&e, n)
+		e.encoded = append(e.encoded, m.frame)
+	}
 	return e
 }
 
@@ -106,6 +115,10 @@ func parseSpan(text string) (low, high int64, err error) {
 
 // element appends an element's name as a bulk string.
 func (m *writer) element(e *elements, n int64) {
+	if uint64(n) < uint64(len(e.encoded)) {
+		m.frame = append(m.frame, e.encoded[n]...)
+		return
+	}
 	digits := decimalDigits(uint64(n))
 	if e.hex {
 		digits = hexDigits(uint64(n))

@@ -67,7 +67,9 @@ func (d *drawn) findTag() {
 func (s *stream) drawRelated(d *drawn, f *family) {
 	d.family = f
 	if f.tags == nil {
-		d.n = d.shared % f.keys
+		if d.n = d.shared; d.n >= f.keys { // rare, and a division is slow
+			d.n %= f.keys
+		}
 		d.tag, d.member = 0, 0
 		return
 	}
