@@ -50,6 +50,14 @@ func (w *Written) Record(worker int, r *request.Request) {
 	(*sent)[i] = max((*sent)[i], r.Seq)
 }
 
+// RecordBatch records the last request of a batch, which has its highest sequence number.
+// A preload makes no batches.
+func (w *Written) RecordBatch(worker int, b *request.Batch) {
+	if n := len(b.Items); n > 0 {
+		w.Record(worker, b.Request(n-1))
+	}
+}
+
 // AddReport adds the sequence numbers that an agent has sent. The agent counts
 // as a worker.
 func (w *Written) AddReport(agent int, preloads, streams []uint64) {
