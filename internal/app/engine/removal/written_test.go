@@ -1,28 +1,20 @@
-package removal
+package removal_test
 
 import (
 	"slices"
 	"testing"
 
+	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/load/request"
 )
 
-func TestWrittenHoldsTheLastSequenceNumbers(t *testing.T) {
-	const parts = 4
-	w := NewWritten(2, parts)
-	sent := request.Outcome{Written: 1}
-	for _, r := range []request.Request{
-		{Stream: 1, Seq: 5, Outcome: sent},
-		{Stream: 1, Seq: 6},
-		{Stream: 2, Seq: 9, Outcome: sent},
-		{Stream: request.PreloadStream, Seq: 3, Outcome: sent},
-		{Stream: request.PreloadStream, Seq: 7, Outcome: sent},
-	} {
-		w.Record(0, &r)
+func TestWrittenKeepsTheHighestNumberOfBatches(t *testing.T) {
+	written := removal.NewWritten(1, 1)
+	// A client's batch was split between two nodes, and its last request is answered first.
+	for _, items := range [][]request.Item{{{Nth: 1}, {Nth: 3}}, {{Nth: 0}, {Nth: 2}}, nil} {
+		written.RecordBatch(0, &request.Batch{Stream: 1, Seq: 17, Written: 1, Items: items})
 	}
-	w.Record(1, &request.Request{Stream: 1, Seq: 7, Outcome: sent})
-	preloads, streams := w.Sums()
-	if !slices.Equal(preloads, []uint64{0, 0, 7}) || !slices.Equal(streams, []uint64{0, 7, 9}) {
-		t.Errorf("got preload %d and streams %d, want [0 0 7] and [0 7 9]", preloads, streams)
+	if _, streams := written.Sums(); !slices.Equal(streams, []uint64{0, 20}) {
+		t.Errorf("the streams were sent up to %v, want 0 and 20", streams)
 	}
 }
