@@ -51,3 +51,13 @@ func TestALongPreloadNamesFewerKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusalTellsOfALongPreload(t *testing.T) {
+	c := situation{holds: usersKey, rateLimit: 500}
+	run := c.run(t, c.start(t))
+	run.AllowData = false
+	run.Workload = must(c.spec().Compile(workloads.Options{Seed: 1, Keys: 100_000, Streams: 1, Prefix: run.Prefix}))
+	if err := must(run.State(t.Context())).Refusal(); err == nil || !strings.Contains(err.Error(), "the preload takes") {
+		t.Errorf("got %v, want a refusal with the time of the preload", err)
+	}
+}

@@ -185,10 +185,7 @@ func RefusalOf(statements ...*Statement) error {
 
 func (s *Statement) refusalText() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "the run did not begin, and wrote nothing to %s. As planned, it %s.", s.run.Target.Name, s.Summary())
-	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
-		text.WriteString(" " + sentence(unknown))
-	}
+	fmt.Fprintf(&text, "the run did not begin, and wrote nothing to %s. As planned, it %s", s.run.Target.Name, s.plan())
 	if risk := s.Exposure.Risk(); risk != "" {
 		text.WriteString(" " + risk)
 	}

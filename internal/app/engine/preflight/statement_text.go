@@ -47,13 +47,7 @@ func (s *Statement) Question() string {
 	if finding := s.others.Finding(); finding != "" {
 		text = fmt.Sprintf("%s %s. ", s.run.Target.Name, finding)
 	}
-	text += "The run " + s.Summary() + "."
-	if note := s.PreloadNote(); note != "" {
-		text += " " + sentence(note)
-	}
-	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
-		text += " " + sentence(unknown)
-	}
+	text += "The run " + s.plan()
 	for _, risk := range s.run.Risks {
 		text += " " + sentence("the event "+risk)
 	}
@@ -67,6 +61,18 @@ func (s *Statement) Question() string {
 	}
 	if flags, _ := s.Flags(); len(flags) > 0 {
 		text += " A script would need " + human.Enumerate(flags, "and") + "."
+	}
+	return text
+}
+
+// plan is Summary, followed by what the user should know before agreeing.
+func (s *Statement) plan() string {
+	text := s.Summary() + "."
+	if note := s.PreloadNote(); note != "" {
+		text += " " + sentence(note)
+	}
+	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
+		text += " " + sentence(unknown)
 	}
 	return text
 }
