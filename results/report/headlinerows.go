@@ -415,7 +415,7 @@ func checkedText(keys int64, records ...*results.Record) string {
 		return human.Counted(keys, "checked key")
 	}
 	if slices.ContainsFunc(records, movedOthersKeys) {
-		return human.Counted(keys, "own key")
+		return human.Counted(keys, "test key")
 	}
 	return human.Counted(keys, "moved key")
 }
