@@ -133,6 +133,10 @@ func TestHintAtARealMove(t *testing.T) {
 			r.Command = []string{"loadgen", "run", "--rate", "5k", "--server-arg", "requirepass abc"}
 			r.Config.SystemFlags = []string{"--nodes=4", "--migrate", "100"}
 		},
+		"loadgen migrate redis://db:6379 --bytes 100mb --slots 1000 --rate 500 --preload-rate 2k --allow-data": func(r *results.Record) {
+			r.Command = []string{"loadgen", "--rate", "500", "--preload-rate", "2k", "--allow-data"}
+			r.Config.Target, r.Config.RatePerSec, r.Target.Launched = "redis://db:6379", 500, false
+		},
 		"loadgen migrate local:redis --bytes 100mb --slots 1000 --allow-data": func(r *results.Record) { r.Command = []string{"loadgen", "--allow-data"} },
 		"loadgen migrate 'local:redis --server-cpus 0' --bytes 100mb --slots 1000": func(r *results.Record) {
 			r.Flags = []results.Flag{{Name: "server-cpus", Value: "0", Words: []string{"--server-cpus", "0"}}}

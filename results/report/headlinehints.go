@@ -2,6 +2,7 @@ package report
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -118,12 +119,30 @@ func (h *headline) realMoveHint() []human.Line {
 	if len(systems) == 0 {
 		return nil
 	}
-	words := slices.Concat([]string{"loadgen", "migrate"}, systems, []string{"--bytes", "100mb", "--slots", "1000"})
+	words := slices.Concat([]string{"loadgen", "migrate"}, systems, []string{"--bytes", "100mb", "--slots", "1000"}, rateLimits(h.records()))
 	allowsData := func(f results.Flag) bool { return f.Name == "allow-data" && f.Value == "true" && !f.Own }
 	if slices.ContainsFunc(h.records(), func(rec *results.Record) bool { return slices.ContainsFunc(rec.GivenFlags(), allowsData) }) {
 		words = append(words, "--allow-data")
 	}
 	return []human.Line{hint("To time a real move", words)}
+}
+
+// rateLimits returns the flags with which the user has spared an existing server. A hint that
+// repeats the consent must not send more.
+func rateLimits(records []*results.Record) (words []string) {
+	i := slices.IndexFunc(records, func(rec *results.Record) bool { return !rec.Target.Launched })
+	if i < 0 {
+		return nil
+	}
+	for _, f := range records[i].GivenFlags() {
+		switch rate := records[i].Config.RatePerSec; {
+		case f.Name == "rate" && rate > 0: // migrate takes no share of the peak
+			words = append(words, "--rate", strconv.Itoa(max(1, int(rate))))
+		case f.Name == "preload-rate":
+			words = append(words, f.Words...)
+		}
+	}
+	return words
 }
 
 func movedSmallSlots(rec *results.Record) bool {
