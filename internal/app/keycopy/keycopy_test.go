@@ -225,7 +225,7 @@ func TestFile(t *testing.T) {
 	mustCopy(t, Files(path), target.nodes(), Options{}) // a file as Dragonfly writes it
 	compare(t, source, target)
 
-	text[len(text)/2] ^= 1
+	text[len(text)-1] ^= 1 // in the checksum; any other byte may be a length, since the order of keys varies
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
