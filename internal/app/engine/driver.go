@@ -134,6 +134,9 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 		tally, err = request.Send(ctx, e.driver, load)
 	}
 	load.NoteLimits(&tally)
+	if !load.Fills {
+		e.sent += tally.Sent
+	}
 	return tally, err
 }
 

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/workloads"
 )
@@ -152,6 +153,17 @@ func (g *generated) fillFidelity(m *measurement) {
 	g.rec.Intervals = metrics.WithOffered(&m.Result, &g.rec.Config, g.rec.Phases, profiles)
 	if g.sample != nil {
 		g.rec.Certificate = g.metrics.Fidelity(&m.Measurement, g.sample)
+	}
+	g.warnOfRepeatedInserts(m)
+}
+
+// warnOfRepeatedInserts warns if measured inserts found their keys already there. Every load
+// starts its streams over, so that the measured requests depend on the seed alone.
+func (g *generated) warnOfRepeatedInserts(m *measurement) {
+	repeated := min(m.sentBefore, m.Tally.Sent)
+	if repeated > 0 && slices.ContainsFunc(g.workload.Ops(), func(op workloads.Operation) bool { return op.Insert }) {
+		g.rec.Notify(insertsRepeated.Newf("some inserts wrote to existing keys: up to %s of %s requests repeat those of the warm-up or "+
+			"the search for the peak. To insert only new keys, give a --rate and --warmup 0s", human.Count(repeated), human.Count(m.Tally.Sent)))
 	}
 }
 

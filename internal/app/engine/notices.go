@@ -26,5 +26,6 @@ var (
 	readbackIncomplete     = notice.Define("readback_incomplete", notice.Note)
 	counterDisagrees       = notice.Define("counter_disagrees", notice.Warning)
 	workloadDoubt          = notice.Define("workload_doubt", notice.Warning)
+	insertsRepeated        = notice.Define("inserts_repeated", notice.Warning)
 	proxyBypassed          = notice.Define("proxy_bypassed", notice.Warning)
 )

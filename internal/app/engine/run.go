@@ -60,6 +60,7 @@ type engine struct {
 	coordinator *distributed.Coordinator // nil: this process sends the load
 	streamMaker *streamspec.Maker
 	usedKeys    int64 // number of keys that the measured requests used
+	sent        int64 // number of requests that were sent so far, without the preload
 	sets        int   // number of sets of streams that were made; see streamspec.Spec.Set
 
 	ledger       *consistency.Ledger
