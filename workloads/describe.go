@@ -13,16 +13,16 @@ import (
 // DescribeAll returns a human-readable list of the presets: a line for each,
 // under the titles of their groups.
 func DescribeAll() (string, error) {
-	width := 0
-	for _, name := range presetNames {
-		width = max(width, len(name))
-	}
 	var b strings.Builder
 	for i, group := range presetGroups {
 		if i > 0 {
 			fmt.Fprintln(&b)
 		}
 		fmt.Fprintln(&b, strings.ToUpper(group.title[:1])+group.title[1:])
+		width := 0
+		for _, name := range group.names {
+			width = max(width, len(name))
+		}
 		for _, name := range group.names {
 			s, err := Load(name)
 			if err != nil {

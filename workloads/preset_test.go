@@ -69,6 +69,11 @@ func TestPresetsAreComplete(t *testing.T) {
 	if lines := len(names) + 2*len(presetGroups) - 1; err != nil || strings.Count(list, "\n") != lines {
 		t.Errorf("DescribeAll() = %q, %v; want a line for each preset, plus the group headings", list, err)
 	}
+	for line := range strings.SplitSeq(list, "\n") {
+		if len([]rune(line)) > 80 {
+			t.Errorf("%q is wider than 80 columns", line)
+		}
+	}
 }
 
 // A family's share follows from its weight among the families of each operation.
