@@ -162,8 +162,9 @@ func (g *generated) fillFidelity(m *measurement) {
 func (g *generated) warnOfRepeatedInserts(m *measurement) {
 	repeated := min(m.sentBefore, m.Tally.Sent)
 	if repeated > 0 && slices.ContainsFunc(g.workload.Ops(), func(op workloads.Operation) bool { return op.Insert }) {
-		g.rec.Notify(insertsRepeated.Newf("some inserts wrote to existing keys: up to %s of %s requests repeat those of the warm-up or "+
-			"the search for the peak. To insert only new keys, give a --rate and --warmup 0s", human.Count(repeated), human.Count(m.Tally.Sent)))
+		g.rec.Notify(insertsRepeated.Newf("inserts wrote to existing keys: up to %s of %s requests repeat those of the warm-up or "+
+			"the search for the peak. To insert only new keys, give the rate as a number, --warmup 0s, and no warmup phase",
+			human.Count(repeated), human.Count(m.Tally.Sent)))
 	}
 }
 
