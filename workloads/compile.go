@@ -27,6 +27,9 @@ type Options struct {
 	Ratio     string     // ratio of SET to GET, such as "1:9"; divides the combined weight of the two
 	Prefix    string     // added before every key and the spec's own prefix; without braces
 	Slot      *slot.Slot // hash slot of the text that replaces %[slot]s
+	// FillMisses says that the caller will use [Workload.Refill]. [Workload.PreloadFor] and
+	// [Workload.KeepsPreload] then count those writes.
+	FillMisses bool
 }
 
 // Operation describes an operation for reports and for the driver.
@@ -64,6 +67,7 @@ type Workload struct {
 	// needsStreams is true if a stream's requests depend on the number of
 	// streams.
 	needsStreams bool
+	fillsMisses  bool
 	reach        Reach
 	written      writtenNames // of command lines
 }
@@ -86,6 +90,7 @@ func (s *Spec) CompileWith(o Options, locate func(name string) string) (*Workloa
 	random := newRandom(o.Seed, forPool, 0)
 	w.pool = request.NewPool(&random.pcg)
 	w.reach.Prefix = o.Prefix
+	w.fillsMisses = o.FillMisses
 	if effective.Commands != nil {
 		if err := w.compileCommands(); err != nil {
 			return nil, err

@@ -13,6 +13,11 @@ func (s *stream) Copy() (request.Source, bool) {
 	}
 	twin := *s
 	twin.cursors = slices.Clone(s.cursors)
+	for i, at := range twin.cursors {
+		if at.written != nil {
+			twin.cursors[i].written = new(*at.written)
+		}
+	}
 	twin.made = request.Request{}
 	return &twin, true
 }

@@ -114,9 +114,13 @@ func (p *popularity) draw(r *random, at *cursor, i, n int64) int64 {
 		first := uint64(p.ranges.draw(r)) * p.rangeKeys
 		return int64(first + r.below(min(p.rangeKeys, p.keys-first)))
 	case byLatest:
-		// The other streams have inserted as many keys as this one by now,
-		// because all streams insert at the same rate.
-		return int64(p.keys) + n*at.inserted - p.zipf.draw(r)
+		// On average, the other streams have inserted as many keys as this one. But only its own
+		// are known to exist, so they stand for those of the same turn.
+		inserted := n*at.inserted - p.zipf.draw(r)
+		if inserted >= 0 {
+			inserted += i - inserted%n
+		}
+		return int64(p.keys) + inserted
 	}
 	return int64(r.below(p.keys))
 }

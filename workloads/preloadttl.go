@@ -58,9 +58,9 @@ func (w *Workload) compileLives() {
 			weights = append(weights, 1)
 		}
 		for _, p := range w.load.picks {
-			if changes := p.lifeChanges(f); len(changes) > 0 && p.share > 0 && ttl.high == 0 {
+			if changes := w.lifeChanges(&p, f); len(changes) > 0 && p.share*p.ownKeyShare() > 0 && ttl.high == 0 {
 				l.add(changes)
-				weights = append(weights, p.share)
+				weights = append(weights, p.share*p.ownKeyShare())
 			}
 		}
 		if l.longest == 0 || f.absent || f.shaping != nil || w.spec.StartEmpty {
@@ -90,13 +90,26 @@ func (l *lives) add(changes []lifeChange) {
 
 // lifeChanges returns what an operation does to the life of a key in a family.
 // Inserts do nothing, since they write other keys.
-func (p *pick) lifeChanges(f *family) (changes []lifeChange) {
+func (w *Workload) lifeChanges(p *pick, f *family) (changes []lifeChange) {
 	for r, call := range p.calls() {
-		if c := call.lifeChange(); !r.insert && p.familyOf(call) == f && (c.ifAbsent || c.ifPresent) {
+		c := call.lifeChange()
+		if w.fills(r) && p.write == nil { // a key that was just written needs no fill
+			c = lifeChange{ifAbsent: true, ttl: w.fillTTL(f)}
+		}
+		if !r.insert && p.familyOf(call) == f && (c.ifAbsent || c.ifPresent) {
 			changes = append(changes, c)
 		}
 	}
 	return changes
+}
+
+// ownKeyShare returns the share of an operation's requests that do not miss by intent. Of several
+// steps, some always name the drawn key.
+func (p *pick) ownKeyShare() float64 {
+	if r := p.request; r.next == nil && len(r.calls) == 1 {
+		return 1 - r.calls[0].misses
+	}
+	return 1
 }
 
 // lifeChange returns the effect of a command on the life of its key. What a

@@ -1,7 +1,7 @@
 package workloads
 
 import (
-	"cmp"
+	"slices"
 	"time"
 
 	"slotbench/internal/load/request"
@@ -24,14 +24,7 @@ func (w *Workload) Refill(workers int, preloaded bool) func(worker int, missed, 
 	}
 	lifetimes := make([]*lifetime, len(w.families))
 	for i := range w.families {
-		if ttl, _ := parseTTL(w.spec.Families[i].writeTTL()); ttl.high > 0 {
-			lifetimes[i] = &ttl
-		}
-	}
-	for _, p := range w.load.picks {
-		if !w.HasCommands() && w.ops[p.request.op].Command == "SET" {
-			lifetimes[p.family.index] = cmp.Or(lifetimes[p.family.index], p.request.calls[0].ttl)
-		}
+		lifetimes[i] = w.fillTTL(&w.families[i])
 	}
 	return func(worker int, missed, next *request.Request) bool {
 		if int(missed.Op) >= len(w.ops) || w.ops[missed.Op].Command != "GET" || missed.Form != nil {
@@ -54,6 +47,25 @@ func (w *Workload) Refill(workers int, preloaded bool) func(worker int, missed, 
 		}
 		return false
 	}
+}
+
+// fillTTL returns the time to live of the keys that Refill writes in a family, or nil.
+func (w *Workload) fillTTL(f *family) *lifetime {
+	if ttl, _ := parseTTL(w.spec.Families[f.index].writeTTL()); ttl.high > 0 {
+		return &ttl
+	}
+	for _, p := range w.load.picks {
+		call := p.request.calls[0]
+		if ttl := call.keyTTL(); ttl != nil && p.familyOf(call) == f && slices.Contains([]string{"SET", "SETEX", "PSETEX"}, call.verb) {
+			return ttl
+		}
+	}
+	return nil
+}
+
+// fills reports whether a SET follows a request that finds no key.
+func (w *Workload) fills(r *requestProgram) bool {
+	return w.fillsMisses && w.ops[r.op].Command == "GET" && r.form == nil
 }
 
 // refill makes the SET of the key that a request did not find.

@@ -20,6 +20,9 @@ func (w *Workload) KeepsPreload() bool {
 			if sent && r.write && (!allExist || r.insert || !call.keepsSize(pick.familyOf(call))) {
 				return false
 			}
+			if sent && w.fills(r) && (!allExist || call.misses > 0) {
+				return false
+			}
 		}
 	}
 	return true
