@@ -125,7 +125,7 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 	var gates error
 	for i := 0; err == nil && (i < len(specs) || (o.line.Forever && !o.dryRun)); i++ {
 		title := o.line.Runs[i%len(specs)].Title
-		o.options.Given = specs[i%len(specs)]
+		o.options.Given = o.line.InPass(specs[i%len(specs)], i/len(specs))
 		if series {
 			o.out = filepath.Join(base, fmt.Sprintf("%02d-%s", i+1, rundir.FileName(strings.TrimPrefix(o.options.Given.Name, o.line.Program+"-"))))
 			o.progress.BeginRun(live.Series{Count: fmt.Sprintf("test %d of %d", i%len(specs)+1, len(specs)), Name: human.Clean(title)})

@@ -41,7 +41,6 @@ type benchmark struct {
 	tests                              []string
 	dataset                            string
 	rows                               int
-	counted                            int64 // with --sequential: the number for the first __rand_int__ of the next test
 }
 
 // Benchmark translates the arguments of redis-benchmark or valkey-benchmark. As
@@ -256,7 +255,7 @@ func (b *benchmark) addCommand(words []string, input io.Reader) error {
 		words = append(slices.Clip(words), string(last))
 	}
 	var lines []workloads.Line
-	total := 0
+	total, numbers := 0, 0
 	for len(words) > 0 {
 		end := slices.Index(words, ";")
 		if end < 0 {
@@ -270,10 +269,12 @@ func (b *benchmark) addCommand(words []string, input io.Reader) error {
 		if len(command) > 0 {
 			lines = append(lines, workloads.Line{Command: b.line(command), Weight: new(float64(times))})
 			total += times
+			numbers += times * strings.Count(strings.Join(command, " "), "__rand_int__")
 			b.Output.payloadBytes += times * b.frameBytes(command)
 		}
 	}
 	spec := b.workload(b.Program, max(1, total))
+	b.counted = spec.Run.Requests / int64(max(1, total)) * int64(numbers) % spec.Keys
 	if b.dataset != "" {
 		spec.Commands.Dataset = b.dataset
 		spec.Commands.Rows = b.rows

@@ -41,6 +41,7 @@ type Translation struct {
 	Realtime time.Duration
 
 	connectSeconds int64 // the line's limit for opening a connection; 0: none
+	counted        int64 // with --sequential: the number for the first __rand_int__ of the next test
 }
 
 // Patience is how long a line waits for a stalled server. The originals have no limit.
@@ -53,6 +54,19 @@ func (t *Translation) Waits() []string {
 		connect = fmt.Sprintf("%ds", t.connectSeconds)
 	}
 	return []string{"--timeout", Patience, "--connect-timeout", connect}
+}
+
+// InPass returns a workload of the line for a later pass, counted from 0. As in the originals,
+// each pass draws new keys, and --sequential goes on counting.
+func (t *Translation) InPass(spec *workloads.Spec, pass int) *workloads.Spec {
+	next := *spec
+	next.Commands = new(*spec.Commands)
+	next.Commands.Seed += uint64(pass * len(t.Runs))
+	if counters := slices.Clone(spec.Commands.Counters); counters != nil {
+		counters[0] = (counters[0] + int64(pass)*t.counted) % spec.Keys
+		next.Commands.Counters = counters
+	}
+	return &next
 }
 
 // Run is one run of a Translation.
