@@ -32,13 +32,21 @@ func (e *engine) openDriver() (err error) {
 		e.coordinator = distributed.NewCoordinator(agents, e.target.Topology)
 		e.watch.ShowAgents(agents.Agents)
 	}
+	e.beginRecords()
+	return nil
+}
+
+// beginRecords begins the records of the run's writes: for the read-back, and for their removal.
+func (e *engine) beginRecords() {
 	workers := e.driver.Workers()
-	e.ledger = consistency.NewLedger(e.ledgerSlots(), workers)
-	e.ledger.Allow(host.FreeBytes() / ledgerMemoryParts)
-	if e.cleansUp() && e.Dataset == nil && e.traffic.traits().recomputable && e.cleanUpWay(0) == removal.ByRequests {
+	if !e.isSession { // a session does not check keys for lost writes
+		e.ledger = consistency.NewLedger(e.ledgerSlots(), workers)
+		e.ledger.Allow(host.FreeBytes() / ledgerMemoryParts)
+	}
+	removes := e.cleansUp() || (e.target.Attached() && e.statement.Resets())
+	if removes && e.Dataset == nil && e.traffic.traits().recomputable && e.cleanUpWay(0) == removal.ByRequests {
 		e.written = removal.NewWritten(workers, e.preloaders())
 	}
-	return nil
 }
 
 // spareDriver returns two functions. reconnect replaces the driver by one with new
@@ -74,11 +82,25 @@ func (e *engine) newSet() int {
 	return e.sets
 }
 
+// newStreams returns the number of the first of n streams that no other load of the run has.
+func (e *engine) newStreams(n int) (first int) {
+	const reserved = 3 // times the load's streams: those of the measurement, and of the two parts of its warm-up
+	first = max(e.usedStreams, reserved*e.shape.streams())
+	e.usedStreams = first + n
+	return first
+}
+
 // loadOf returns the load that a spec describes. No end is set for the load
 // yet.
 func (e *engine) loadOf(r streamspec.Spec, connections, pipeline int) request.Load {
 	r.Measured = e.shape.streams()
 	r.Standalone = !e.target.NeedsOneSlot()
+	if !r.Preload && streamspec.Continues(e.workload) {
+		if e.dealtSet == 0 {
+			e.dealtSet = e.newSet()
+		}
+		r.Set, r.First = e.dealtSet, 0
+	}
 	streams, err := e.streamMaker.Streams(&r, 0, 1)
 	if err != nil {
 		panic("engine: a validated phase has no profile: " + err.Error())
@@ -109,10 +131,11 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	if e.cleansUp() {
 		e.changes.LogKeys(ctx)
 	}
-	load.Sink = e.sink(sink, load.Fills && e.traffic.traits().numberedKeys)
+	spec, made := load.StreamSpec.(*streamspec.Spec)
+	load.Sink = e.sink(sink, made && spec.Preload && e.traffic.traits().numberedKeys)
 	load.DrainNanos = int64(e.shape.drain)
 	if e.FillMisses {
-		load.Refill = e.workload.Refill(e.driver.Workers(), e.cleansUp())
+		load.Refill = e.refill()
 	}
 	if deliveries := e.receivers.Sent(); deliveries != nil {
 		began := load.Began
@@ -129,7 +152,7 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	var tally request.Tally
 	var err error
 	if e.coordinator != nil && load.StreamSpec != nil {
-		tally, err = e.coordinator.Send(ctx, load, distributed.Phase{Preloaded: e.cleansUp(), LedgerSlots: e.ledgerSlots(), Hooks: hooks})
+		tally, err = e.coordinator.Send(ctx, load, distributed.Phase{Preloaded: e.fillsOnlyPreloaded(), LedgerSlots: e.ledgerSlots(), Hooks: hooks})
 	} else {
 		tally, err = request.Send(ctx, e.driver, load)
 	}
@@ -139,6 +162,15 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	}
 	return tally, err
 }
+
+// refill returns the request.Load.Refill of a load that fills its misses.
+func (e *engine) refill() func(worker int, missed, next *request.Request) bool {
+	return e.workload.Refill(e.driver.Workers(), e.fillsOnlyPreloaded())
+}
+
+// fillsOnlyPreloaded reports whether fills leave out keys that the preload does not write: because
+// the clean-up would not find them, or because only the warm-up of a cache fills.
+func (e *engine) fillsOnlyPreloaded() bool { return e.cleansUp() || !e.FillMisses }
 
 // sink returns a sink for the requests of a phase. It combines own, the phase's
 // own sink, with the sinks for the whole run. The ledger needs no requests that it recomputes.

@@ -28,7 +28,7 @@ func (e *engine) fill(m *measurement, parts []part) {
 	}
 	rec.Nodes = e.metrics.Nodes(rec.Nodes, &m.Measurement, e.nodes.HasBeenDown)
 	if e.traffic.traits().numberedKeys {
-		rec.KeysAtStart = e.statement.KeysAtStart(m.Before.Nodes, len(e.locks.Keys()))
+		rec.KeysAtStart = e.statement.KeysAtStart(m.Before.Nodes, len(e.locks.Keys()), e.steadyRate())
 	}
 	if m.slices != nil {
 		correctForSlices(rec, m)

@@ -14,7 +14,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
-	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/workloads"
 )
@@ -24,6 +23,7 @@ type generated struct {
 	*engine
 	prefix string
 	sample *workloads.RequestSample // of the measurement; nil for commands
+	tried  bool                     // a trial has used the streams of a run's measurement
 }
 
 // fit takes the prefix off the keys, if the plan and the target allow it. The lock and the
@@ -111,12 +111,17 @@ func (g *generated) phasesAhead() []preflight.Phase {
 }
 
 func (g *generated) trial(ctx context.Context, warmup, _ time.Duration) (_ trialLoad, err error) {
+	first := 0 // agents find the keys of the slow start only in these streams
+	if g.tried {
+		first = g.newStreams(2 * g.shape.streams())
+	}
+	g.tried = true
 	if warmup > 0 {
-		load := g.load(g.shape.streams())
+		load := g.load(first + g.shape.streams())
 		load.Nanos = int64(warmup)
 		_, err = g.send(ctx, load, sinks.NewCounter(g.driver.Workers()))
 	}
-	return trialLoad{Load: g.load(0), end: func() {}}, err
+	return trialLoad{Load: g.load(first), end: func() {}}, err
 }
 
 func (g *generated) measured(m *measurement) sender {
@@ -154,17 +159,9 @@ func (g *generated) fillFidelity(m *measurement) {
 	if g.sample != nil {
 		g.rec.Certificate = g.metrics.Fidelity(&m.Measurement, g.sample)
 	}
-	g.warnOfRepeatedInserts(m)
-}
-
-// warnOfRepeatedInserts warns if measured inserts found their keys already there. Every load
-// starts its streams over, so that the measured requests depend on the seed alone.
-func (g *generated) warnOfRepeatedInserts(m *measurement) {
-	repeated := min(m.sentBefore, m.Tally.Sent)
-	if repeated > 0 && slices.ContainsFunc(g.workload.Ops(), func(op workloads.Operation) bool { return op.Insert }) {
-		g.rec.Notify(insertsRepeated.Newf("inserts wrote to existing keys: up to %s of %s requests repeat those of the warm-up or "+
-			"the search for the peak. To insert only new keys, give the rate as a number, --warmup 0s, and no warmup phase",
-			human.Count(repeated), human.Count(m.Tally.Sent)))
+	if g.coldCache && g.rec.Totals.Misses > 0 {
+		g.rec.Notify(cacheCold.New("the hit ratio is that of a cold cache: the preload caused evictions, " +
+			"and warming the cache would evict more keys of others; use an empty server, or fewer --keys"))
 	}
 }
 

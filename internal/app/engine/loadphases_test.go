@@ -158,7 +158,7 @@ func sentBy(t *testing.T, seed uint64, texts ...string) map[int32][32]byte {
 	if plan.Workload, err = spec.Compile(workloads.Options{Seed: seed, Keys: 2000}); err != nil {
 		t.Fatal(err)
 	}
-	e := &engine{Plan: *plan, shape: shapeOf(&plan.Config), rec: &results.Record{}, streamMaker: streamspec.NewMaker(plan.Workload, 0, 0)}
+	e := &engine{Plan: *plan, shape: shapeOf(&plan.Config), rec: &results.Record{}, workload: plan.Workload, streamMaker: streamspec.NewMaker(plan.Workload, 0, 0)}
 	profiles, err := e.profiles(plan.measuredPhases())
 	if err != nil {
 		t.Fatal(err)

@@ -38,13 +38,12 @@ type measurement struct {
 	ramp       time.Duration          // over which the clients of the next load begin
 	moving     func() progress.Moving // set by observeEvents
 	calls      callsReading           // before the load
-	sentBefore int64                  // number of requests between the preload and the measurement
 	cutShort   error                  // set if the traffic could not be read to its end
 }
 
 // measure sends the measured load while the observers watch, and fills the record.
 func (e *engine) measure(ctx context.Context) (err error) {
-	m := &measurement{ramp: e.ConnectRamp, sentBefore: e.sent}
+	m := &measurement{ramp: e.ConnectRamp}
 	planned := e.shape.duration
 	if length, _ := e.traffic.length(ctx); length > 0 && (planned == 0 || length < planned) { // prepare has reported an error
 		planned = length

@@ -26,6 +26,7 @@ var (
 	readbackIncomplete     = notice.Define("readback_incomplete", notice.Note)
 	counterDisagrees       = notice.Define("counter_disagrees", notice.Warning)
 	workloadDoubt          = notice.Define("workload_doubt", notice.Warning)
-	insertsRepeated        = notice.Define("inserts_repeated", notice.Warning)
+	keysNotReset           = notice.Define("keys_not_reset", notice.Warning)
+	cacheCold              = notice.Define("cache_cold", notice.Warning, "hits")
 	proxyBypassed          = notice.Define("proxy_bypassed", notice.Warning)
 )

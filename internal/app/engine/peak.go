@@ -66,7 +66,6 @@ type peakSearch struct {
 	length time.Duration // of the probe with all steps
 
 	spent   time.Duration
-	streams int // number of streams that earlier loads have used
 	last    clients.Step
 	steps   []results.ProbeStep
 	refused bool // the target did not take the connections of a step
@@ -212,7 +211,5 @@ func (p *peakSearch) step(ctx context.Context, connections int) (clients.Step, e
 
 // nextLoad returns a closed loop whose requests no earlier load has sent.
 func (p *peakSearch) nextLoad(connections int) request.Load {
-	spec := streamspec.Spec{First: 2*OpenStreams + p.streams, Streams: connections}
-	p.streams += connections
-	return p.loadOf(spec, connections, p.Pipeline)
+	return p.loadOf(streamspec.Spec{First: p.newStreams(connections), Streams: connections}, connections, p.Pipeline)
 }

@@ -15,10 +15,9 @@
 // The packages below this one get what they need as arguments, and return their results.
 // Only this package writes the record.
 //
-// The package writes no file and prints nothing. It never flushes a database,
-// and never changes a setting of a target. If it did not launch the target
-// itself, it undoes its changes at the end, even if the run fails or is
-// interrupted.
+// The package writes no file and prints nothing. It never changes a setting of a
+// target. If it did not launch the target itself, it never flushes a database,
+// and undoes its changes at the end, even if the run fails or is interrupted.
 //
 // An observer of the measurement is a file like observeservers.go, and a line in observers
 // (observer.go). Its stop returns its part of the record.

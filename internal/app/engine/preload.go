@@ -46,13 +46,17 @@ func preloadersOn(target targetstate.Target, loadConnections int) int {
 
 // steadyRate returns the rate whose steady state the preload creates, or 0 if it is unknown.
 func (e *engine) steadyRate() float64 {
-	if len(e.Phases) > 0 || e.FillMisses { // e.shape.rate is not the rate at which keys are written
+	if len(e.Phases) == 0 {
+		return e.shape.rate
+	}
+	first, err := e.measuredPhases()[0].Profile(e.capacity())
+	if err != nil {
 		return 0
 	}
-	return e.shape.rate
+	return first.MeanPerSec()
 }
 
-// preload writes every key once. Then it counts the keys on the nodes.
+// preload writes every key once, counts the keys on the nodes, and warms a full cache.
 func (g *generated) preload(ctx context.Context) (err error) {
 	if g.workload.Spec().StartEmpty || g.Reuse {
 		return nil
@@ -64,25 +68,38 @@ func (g *generated) preload(ctx context.Context) (err error) {
 	if note := g.statement.PreloadNote(); note != "" {
 		g.Hooks.Tell(note)
 	}
-	if g.workload.HasCommands() {
+	if g.rec.Preload, err = g.writeKeys(ctx); g.rec.Preload == nil || err != nil || ctx.Err() != nil {
+		return err
+	}
+	if err := g.countPreloaded(ctx); err != nil {
+		return err
+	}
+	return g.warmCache(ctx, g.target.Before)
+}
+
+// writeKeys sends the preload. It returns nil if there is none.
+func (g *generated) writeKeys(ctx context.Context) (*results.Phase, error) {
+	if g.workload.HasCommands() || g.workload.Spec().StartEmpty {
 		return g.preloadStages(ctx)
 	}
 	parts := streamspec.Spec{Preload: true, Streams: g.preloaders(), Rate: g.statement.PreloadPerSec(), Arrival: workloads.Constant}
 	parts.SteadyRate = g.steadyRate()
-	if g.rec.Preload, err = g.sendPreload(ctx, parts, g.workload.Preloaded()); err != nil || ctx.Err() != nil {
-		return err
+	if g.ledger != nil { // it makes these writes again instead of storing them
+		g.ledger.Preloaded(func() request.Source { return g.workload.PreloadFor(parts.SteadyRate, 0, 1) })
+	}
+	return g.sendPreload(ctx, parts, g.workload.Preloaded())
+}
+
+// countPreloaded compares the keys on the nodes with those of the workload's families.
+func (g *generated) countPreloaded(ctx context.Context) error {
+	if g.workload.HasCommands() {
+		return nil
 	}
 	notices, err := g.metrics.CountPreloaded(ctx, g.locks.Keys())
 	if err != nil {
 		return err
 	}
 	g.note(notices)
-	if g.rec.Preload.Errors > 0 {
-		return nil
-	}
-	if g.ledger != nil { // it makes these writes again instead of storing them
-		g.ledger.Preloaded(func() request.Source { return g.workload.PreloadFor(parts.SteadyRate, 0, 1) })
-	}
 	placed, notices := g.metrics.CheckPlaced(ctx, g.locks.Keys())
 	if placed != nil {
 		g.accounts().Keys = placed
@@ -116,13 +133,13 @@ func dropAbandoned(phase *results.Phase) {
 	}
 }
 
-// preloadStages sends the preload of a workload with commands. The record has the
+// preloadStages sends the preload of a workload with commands, and returns the
 // sum of its stages.
-func (g *generated) preloadStages(ctx context.Context) error {
+func (g *generated) preloadStages(ctx context.Context) (sum *results.Phase, _ error) {
 	for i, stage := range g.workload.PreloadStages() {
 		phase, err := g.sendStage(ctx, i, stage)
 		if phase != nil {
-			if before := g.rec.Preload; before != nil {
+			if before := sum; before != nil {
 				phase.Requests += before.Requests
 				phase.Errors += before.Errors
 				for kind, n := range before.ErrorKinds {
@@ -132,13 +149,13 @@ func (g *generated) preloadStages(ctx context.Context) error {
 				phase.BusyShare = max(phase.BusyShare, before.BusyShare)
 			}
 			phase.OpsPerSec = float64(phase.Requests-phase.Errors) / max(phase.Seconds, 1e-9)
-			g.rec.Preload = phase
+			sum = phase
 		}
 		if err != nil || ctx.Err() != nil {
-			return err
+			return sum, err
 		}
 	}
-	return nil
+	return sum, nil
 }
 
 func (g *generated) sendStage(ctx context.Context, i int, stage workloads.PreloadStage) (*results.Phase, error) {

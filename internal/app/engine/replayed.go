@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/staging"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/notice"
@@ -125,7 +126,7 @@ func (r *replayed) removeKeys(ctx context.Context) error {
 	if r.lostAgents() == nil {
 		return r.removeTraceKeys(ctx)
 	}
-	return r.removeByPrefix(ctx)
+	return r.removeByPrefix(ctx, progress.Restoring)
 }
 
 func (r *Replay) shown(text string) string {
@@ -134,3 +135,6 @@ func (r *Replay) shown(text string) string {
 	}
 	return r.ShowPaths(text)
 }
+
+// reset has nothing to do, since each trial restores its own keys.
+func (r *replayed) reset(context.Context) error { return nil }

@@ -53,8 +53,14 @@ func (e *engine) rollBack(ctx context.Context) {
 // tries again as long as other keys can be removed, and for some time after
 // that, since a node may recover.
 func (g *generated) removeKeys(ctx context.Context) error {
+	return g.removeKeysIn(ctx, progress.Restoring)
+}
+
+// removeKeysIn is removeKeys, with the name under which it shows its progress.
+func (g *generated) removeKeysIn(ctx context.Context, phase string) error {
 	wrote := g.written
-	g.written = nil // the removal itself writes no keys
+	g.written = nil                      // the removal itself writes no keys
+	defer func() { g.written = wrote }() // the clean-up may follow an interrupted reset
 	reconnect, restore := g.spareDriver()
 	defer restore()
 	job := removal.Job{
@@ -64,7 +70,7 @@ func (g *generated) removeKeys(ctx context.Context) error {
 		Send: func(ctx context.Context, load request.Load, sink request.Sink) (request.Tally, error) {
 			return g.sendAsIs(ctx, load, sink, distributed.Hooks{})
 		},
-		Watch: func(live progress.Live) { g.watch.Enter(progress.Restoring, 0, 0, live) },
+		Watch: func(live progress.Live) { g.watch.Enter(phase, 0, 0, live) },
 	}
 	if g.Dataset != nil {
 		return job.Do(ctx)
@@ -78,17 +84,17 @@ func (g *generated) removeKeys(ctx context.Context) error {
 		}
 	}
 	if g.lostAgents() == nil && way != removal.ByScan {
-		findsAll := g.workload.HasCommands() || !reach.Hidden
+		findsAll := g.workload.HasCommands() || !g.statement.HidesKeys()
 		if err := job.Do(ctx); g.lostAgents() == nil && (err != nil || findsAll) {
 			return err
 		}
 	}
-	return g.removeByPrefix(ctx)
+	return g.removeByPrefix(ctx, phase)
 }
 
 // removeByPrefix scans for the run's keys, and removes them.
-func (e *engine) removeByPrefix(ctx context.Context) error {
-	pace := walk.Options{Gentle: e.statement.Shared, Throttle: e.statement.Throttle, Progress: e.watchScans(progress.Restoring)}
+func (e *engine) removeByPrefix(ctx context.Context, phase string) error {
+	pace := walk.Options{Gentle: e.statement.Shared, Throttle: e.statement.Throttle, Progress: e.watchScans(phase)}
 	return removal.ByPrefix(ctx, e.Cluster, e.Prefix, pace)
 }
 

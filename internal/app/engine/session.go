@@ -24,7 +24,7 @@ import (
 	"slotbench/targets/admin"
 )
 
-// Session is a target that is filled once, and then receives several loads.
+// Session is a target that is filled, and then receives several loads.
 // Only one goroutine may call its methods.
 type Session struct {
 	trials int // number of trials that have begun
@@ -55,7 +55,6 @@ func Open(ctx context.Context, plan Plan, fill bool) (*Session, error) {
 		return nil, err
 	}
 	s := &Session{e: e, stop: stopWatching, gone: make(chan error, 1)}
-	e.ledger = nil // a session does not check keys for lost writes
 	e.shape.drain = min(e.shape.drain, trialDrain)
 	s.done = guard.New(e.target.Before, nil).Watch(func(err error) { s.gone <- err })
 	if !fill {
@@ -122,6 +121,22 @@ func (s *Session) Peak(ctx context.Context, length time.Duration) (*results.Phas
 
 // FastestReply returns the shortest time from a request to its reply during Peak, or 0 if none came.
 func (s *Session) FastestReply() time.Duration { return s.e.roundTrip }
+
+// Reset prepares the keys for a trial at a rate. It waits until the loads have sent as many requests
+// as there are keys, so that a large keyspace is not written again for a small change.
+func (s *Session) Reset(ctx context.Context, rate float64) error {
+	e := s.e
+	if e.sent < e.workload.Keys() {
+		return nil
+	}
+	ctx, end := e.untilMemoryLow(ctx)
+	defer end()
+	defer func(drain time.Duration) { e.shape.drain = drain }(e.shape.drain)
+	s.AwaitReplies(DefaultDrain) // the last trial may have overloaded the target
+	e.shape.rate = rate
+	err := e.traffic.reset(ctx)
+	return cmp.Or(s.ended(ctx, false, ""), err)
+}
 
 // Trial sends a load at the given rate and for the given duration, after a
 // warm-up.

@@ -31,6 +31,8 @@ type Traffic interface {
 
 	// peak measures the highest throughput.
 	peak(ctx context.Context, length time.Duration) (*results.Phase, error)
+	// reset undoes what loads have changed since the preload, for a load at the rate of the engine's shape.
+	reset(ctx context.Context) error
 	// trial returns a session's load at the rate of the engine's shape. It sends the warm-up, or
 	// makes it a part of that load.
 	trial(ctx context.Context, warmup, length time.Duration) (trialLoad, error)

@@ -28,6 +28,7 @@ func (s *Setup) setWorkload() error {
 		return err
 	}
 	s.options = workloads.Options{Seed: lists.ValueOr(s.Seed, DefaultSeed), Keys: s.Keys, ValueSize: s.ValueSize, Ratio: s.Ratio, Content: s.Content}
+	s.options.FillMisses = s.FillMisses
 	if s.Content != "" && s.ValueSize != "" {
 		return app.Usagef("--value-size: the values come from a file, which has their sizes")
 	}

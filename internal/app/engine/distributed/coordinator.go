@@ -177,6 +177,15 @@ func (m *Coordinator) Lost() error { return m.agents.Lost() }
 // questionLedger asks an agent for its consistency.Ledger, the record of its writes.
 const questionLedger = "ledger"
 
+// questionForget tells an agent that the keys which it has written are gone.
+const questionForget = "forget"
+
+// ForgetWrites makes the agents begin new records of their writes.
+func (m *Coordinator) ForgetWrites(ctx context.Context) error {
+	_, err := m.agents.Ask(ctx, questionForget)
+	return err
+}
+
 // GatherLedger merges the agents' records of writes into those of this process.
 func (m *Coordinator) GatherLedger(ctx context.Context, ledger *consistency.Ledger) error {
 	answers, err := m.agents.Ask(ctx, questionLedger)

@@ -54,6 +54,9 @@ func (s *Part) Answer(question string) ([]byte, error) {
 		return s.notes.take()
 	case question == questionLedger && s.ledger != nil:
 		return s.ledger.State()
+	case question == questionForget:
+		s.ledger, s.written = nil, nil
+		return nil, nil
 	case question == questionMessages, question == questionLedger:
 		return nil, nil
 	}

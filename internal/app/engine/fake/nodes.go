@@ -77,6 +77,9 @@ func (c *Cluster) Command(_ context.Context, node int, args ...string) (string, 
 		return c.slotMap(), nil
 	} else if text == "CLUSTER NODES" {
 		return fmt.Sprintf("%d 127.0.0.1:%d myself,master - 0 0 1 connected %s", node, 7000+node, c.OpenSlots[node]), nil
+	} else if args[0] == "FLUSHDB" {
+		clear(c.Data[node])
+		return "OK", nil
 	} else if text == "INFO all" {
 		return "", nil
 	} else if text != "CLUSTER INFO" {

@@ -16,15 +16,15 @@ import (
 // KeysAtStart returns the number of the workload's keys at the start of the measurement, if at
 // least a tenth is missing, and otherwise nil. stats are the nodes' statistics of that moment,
 // and locks is the number of keys that hold the run's locks. If the nodes cannot tell, it is the
-// number that the preload has left.
-func (s *Statement) KeysAtStart(stats []targets.NodeStats, locks int) *int64 {
+// number that a preload for steadyRate leaves.
+func (s *Statement) KeysAtStart(stats []targets.NodeStats, locks int, steadyRate float64) *int64 {
 	w := s.run.Workload
 	if w.Preloaded() == 0 {
 		return nil
 	}
 	alive, counted := s.countOwn(stats, locks)
 	if !counted && s.run.preloads() {
-		alive, counted = w.KeysAtStart(s.run.SteadyRate), true
+		alive, counted = w.KeysAtStart(steadyRate), true
 	}
 	if !counted || !s.manyAreMissing(alive) {
 		return nil
@@ -88,7 +88,9 @@ func (s *Statement) secondsBeforeMeasuring() (seconds float64) {
 		if !slices.Contains([]string{PeakSearch, "warm-up", string(workloads.PhaseWarmup)}, p.Name) {
 			break
 		}
-		seconds += p.Seconds
+		if p.Name != PeakSearch || !s.Resets() {
+			seconds += p.Seconds
+		}
 	}
 	return seconds
 }

@@ -21,7 +21,7 @@ type Length struct {
 func (s *Statement) Length() (l Length) {
 	for _, p := range s.phases() {
 		l.Timed += fromSeconds(p.Seconds)
-		if p.Seconds == 0 {
+		if p.Seconds == 0 && !slices.Contains(l.Untimed, p.Name) {
 			l.Untimed = append(l.Untimed, p.Name)
 		}
 	}
@@ -34,7 +34,7 @@ func (s *Statement) Length() (l Length) {
 
 // Parts divides the Length of a run, for experiments that repeat only some of it.
 type Parts struct {
-	Keys      time.Duration // the preload and the clean-up
+	Keys      time.Duration // to write them, to warm a cache, and to remove them
 	Load      time.Duration
 	Rest      time.Duration // checks, and what events add
 	RoundTrip time.Duration
@@ -44,7 +44,7 @@ type Parts struct {
 func (s *Statement) Parts() Parts {
 	parts := Parts{RoundTrip: s.run.Target.RoundTrip}
 	for _, p := range s.phases() {
-		if p.Name == preloadPhase || p.Name == cleanUpPhase {
+		if slices.Contains([]string{preloadPhase, cachePhase, resetPhase, cleanUpPhase}, p.Name) {
 			parts.Keys += fromSeconds(p.Seconds)
 		}
 	}

@@ -31,6 +31,8 @@ const (
 // The names of the phases around the load.
 const (
 	preloadPhase = "preload"
+	cachePhase   = "cache warm-up"
+	resetPhase   = "reset"
 	cleanUpPhase = "clean-up"
 )
 
@@ -48,14 +50,17 @@ func (s *Statement) preload() Phase {
 func (s *Statement) phases() (all []Phase) {
 	r := s.run
 	inFlight := r.InFlight
-	if preload := s.preload(); preload.Requests > 0 {
-		all = append(all, r.timed(preload, inFlight, s.Memory.preloaded))
-	}
+	all = s.filling()
 	if s.Memory.StartsSlowly() {
 		all = append(all, Phase{Name: "slow start", PerSec: s.SlowStartPerSec(), Requests: SlowStartRequests, Seconds: SlowStartTime.Seconds()})
 	}
 	load := r.loadPhases()
-	all = append(all, load...)
+	for _, p := range load {
+		all = append(all, p)
+		if p.Name == PeakSearch && s.Resets() {
+			all = append(all, s.resetting(p)...)
+		}
+	}
 	if keys := r.EventTimes.ReadBackKeys; keys > 0 && r.Target.Attached() {
 		all = append(all, r.timed(Phase{Name: "read-back", PerSec: s.PerSec, Requests: keys}, inFlight, 0))
 	}

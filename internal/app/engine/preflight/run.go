@@ -71,6 +71,10 @@ type Run struct {
 	LoadPhaseRate float64
 	// SteadyRate is the rate whose steady state the preload creates; 0: unknown.
 	SteadyRate float64
+	// LoadsFirst is true if a search for the peak, or a trial, comes before a measured load.
+	LoadsFirst bool
+	// WarmsUp is false if the user or the workload has asked for no warm-up.
+	WarmsUp bool
 }
 
 // PeakSearch is the name of the phase that finds the peak throughput.

@@ -49,6 +49,9 @@ func (s *Statement) scanTexts() (texts []string) {
 	if s.scanned {
 		texts = append(texts, "the check whether the run's key names are free goes through all keys "+how+", also in a dry run")
 	}
+	if s.Resets() && !s.removes() && s.HidesKeys() {
+		texts = append(texts, "the reset may go through all keys "+how)
+	}
 	if !s.removes() || !r.Workload.Reach().Hidden || s.CleanUpWay(math.MaxInt64) != removal.ByScan {
 		return texts
 	}

@@ -16,6 +16,8 @@ const (
 	Preloading    = "preloading"
 	Subscribing   = "subscribing"
 	Probing       = "probing"
+	Resetting     = "resetting"
+	WarmingCache  = "warming cache"
 	SizingSlots   = "sizing slots"
 	WarmingUp     = "warming up"
 	Measuring     = "measuring"

@@ -26,11 +26,20 @@ func NewMaker(workload *workloads.Workload, waitReplicas int, waitLimit time.Dur
 // Streams returns one agent's share of the streams that a spec describes.
 // The last two arguments are the agent's index and the total number of agents.
 func (m *Maker) Streams(r *Spec, index, agents int) ([]request.Stream, error) {
+	count := r.Streams
+	continues := !r.Preload && Continues(m.workload)
+	if continues {
+		count = r.Measured
+	}
 	if r.Set == 0 || r.Set != m.set {
 		m.set, m.sources = r.Set, nil
-		for i := index; i < r.Streams; i += agents {
+		for i := index; i < count; i += agents {
 			m.sources = append(m.sources, m.source(r, i))
 		}
+	}
+	sources := m.sources
+	if continues {
+		sources = m.shareAmong((r.Streams - index + agents - 1) / agents)
 	}
 	var profile workloads.Profile
 	if r.Phase != nil {
@@ -39,8 +48,8 @@ func (m *Maker) Streams(r *Spec, index, agents int) ([]request.Stream, error) {
 			return nil, err
 		}
 	}
-	streams := make([]request.Stream, len(m.sources))
-	for j, source := range m.sources {
+	streams := make([]request.Stream, len(sources))
+	for j, source := range sources {
 		streams[j].Source = source
 		switch i := index + j*agents; {
 		case r.Phase != nil:
@@ -54,8 +63,7 @@ func (m *Maker) Streams(r *Spec, index, agents int) ([]request.Stream, error) {
 
 // source returns the source of requests for stream i of a spec. If the
 // workload gives each stream its own keys, it only has the streams of the
-// measurement. Other phases then use the same streams, and send the same
-// requests as the measurement.
+// measurement.
 func (m *Maker) source(r *Spec, i int) request.Source {
 	if r.Preload && m.workload.HasCommands() {
 		return m.workload.Stage(r.Stage, i, r.Streams)

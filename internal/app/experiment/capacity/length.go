@@ -13,8 +13,9 @@ import (
 // trialTrips is the number of round trips in which a trial connects and awaits its last replies.
 const trialTrips = 10
 
-// span returns the range of the time that a system takes, from the parts of its session.
-func (e *Experiment) span(ctx context.Context, s *System, parts preflight.Parts) (experiment.Span, error) {
+// span returns the range of the time that a system takes, from the statement of its session.
+func (e *Experiment) span(ctx context.Context, s *System, statement *preflight.Statement) (experiment.Span, error) {
+	parts := statement.Parts()
 	p := &s.search
 	probe := min(p.Trial, engine.DefaultProbe)
 	total := experiment.About(parts.Keys + parts.Rest).Then(experiment.Span{Least: probe / 2, Most: 2 * (engine.DefaultProbe + parts.Rest)})
@@ -22,7 +23,7 @@ func (e *Experiment) span(ctx context.Context, s *System, parts preflight.Parts)
 		total = total.Times(2, 2)
 	}
 	trial := experiment.Span{Least: p.Warmup + p.Trial, Most: p.Warmup + p.Trial + trialTrips*parts.RoundTrip}
-	if s.setup.Plan.SelfTimed { // each trial restores the starting state
+	if s.setup.Plan.SelfTimed || statement.Resets() { // each trial may restore the starting state
 		trial.Most += parts.Keys
 	}
 	if p.ExceededBy(parts.RoundTrip) {

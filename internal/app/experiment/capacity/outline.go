@@ -14,7 +14,7 @@ import (
 
 // Outline implements experiment.Outliner.
 func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline experiment.Outline, err error) {
-	outline.Schedule = fmt.Sprintf("Each system is filled once, and saturated to find its peak throughput. Its capacity is then searched %s, "+
+	outline.Schedule = fmt.Sprintf("Each system is filled, and saturated to find its peak throughput. Its capacity is then searched %s, "+
 		"in trials of %s, some of which overload it.", human.Counted(e.Search.Searches, "time"), e.Search.Trial)
 	if e.needsPilots() {
 		outline.Schedule += " Before that, a short trial run fills and saturates each system once more, to find the connections for all."
@@ -27,7 +27,7 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 		}
 		outline.Add(s.Name, 1, statement)
 		parts := statement.Parts()
-		span, err := e.span(ctx, s, parts)
+		span, err := e.span(ctx, s, statement)
 		if err != nil {
 			return outline, e.blame(s, err)
 		}
@@ -39,6 +39,9 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 		if s.setup.Plan.SelfTimed && s == e.Systems[0] {
 			outline.Schedule += fmt.Sprintf(" A trial sends copies of the recorded traffic, over up to %d connections to each node, "+
 				"and in at most half of the free memory.", cmp.Or(s.Options.Connections, replay.MaxClients))
+		}
+		if statement.Resets() && s == e.Systems[0] {
+			outline.Schedule += " The load changes its keys, so they are reset between trials."
 		}
 		if e.Migrating {
 			outline.Schedule += fmt.Sprintf(" Each search of %s is repeated during a migration of %s, back and forth.", s.Name, human.Counted(s.search.Migrate, "slot"))

@@ -136,7 +136,10 @@ func Find(ctx context.Context, s *engine.Session, p Plan) (*results.Capacity, er
 // trial sends load at one rate, and judges it by the objectives.
 func (p *Plan) trial(ctx context.Context, s *engine.Session, rate float64, during bool) (results.CapacityTrial, error) {
 	var t engine.Trial
-	var err error
+	err := s.Reset(ctx, rate)
+	if err != nil {
+		return results.CapacityTrial{}, err
+	}
 	disturbed := s.WatchTrial(ctx, DefaultTrial)
 	if during {
 		t, err = s.TrialWithMigration(ctx, rate, p.Warmup, p.Trial, p.Migrate, p.Strategy)

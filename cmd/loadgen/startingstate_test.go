@@ -1,0 +1,115 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
+	"slotbench/results"
+)
+
+// recordOfLine returns the record of a run that must succeed.
+func recordOfLine(t *testing.T, format string, args ...any) *results.Record {
+	t.Helper()
+	p := start(t, strings.Fields(fmt.Sprintf("run --files=false --format json --out run "+format, args...))...)
+	if code := p.wait(); code != exitOK {
+		t.Fatalf("exit %d:\n%s", code, p.stderr.String())
+	}
+	return p.record()
+}
+
+// A tenth of the keys get nine in ten reads. The preload writes them first, so it evicts most of them.
+const (
+	cacheKeys = 20_000
+	cacheLoad = "-w uniform --ratio 0:1 --keys 20k --value-size 1000 --popularity hotspot:data=0.1,requests=0.9,in_order=true -c 4 --fill-misses"
+)
+
+// startCache starts a server whose evictions, unlike those of LRU, do not depend on the clock.
+func startCache(t *testing.T) (addr string) {
+	return peer.Start(t, "--maxmemory", "8mb", "--maxmemory-policy", "allkeys-random")
+}
+
+// lastingHitRatio returns the hit ratio of such a cache after 30 requests for each key.
+func lastingHitRatio(capacity int) float64 {
+	const hot, counted = cacheKeys / 10, 100_000
+	random := rand.New(rand.NewPCG(1, 2))
+	places, held := make([]int, capacity), map[int]bool{}
+	hits := 0.0
+	for left := 30 * cacheKeys; left > 0; left-- {
+		key := 1 + random.IntN(hot)
+		if random.IntN(10) == 0 {
+			key = 1 + hot + random.IntN(cacheKeys-hot)
+		}
+		if !held[key] {
+			place := &places[random.IntN(capacity)]
+			held[*place], held[key] = false, true
+			*place = key
+		} else if left <= counted {
+			hits++
+		}
+	}
+	return hits / counted
+}
+
+func TestAFullCacheIsMeasuredWarm(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	for warmup, warms := range map[string]bool{"1ms": true, "0s": false} {
+		addr := startCache(t)
+		line := fmt.Sprintf("redis://%s %s --rate 2000 -n 2000 --keep --warmup %s", addr, cacheLoad, warmup)
+		plan, err := outputOf(t.Context(), "run --dry-run "+line)
+		if err != nil || strings.Contains(strings.Join(strings.Fields(plan), " "), "cache warm-up unlimited 60,000") != warms {
+			t.Errorf("--warmup %s: %v\n%s", warmup, err, plan)
+		}
+		got := *recordOfLine(t, "%s", line).Totals.HitRatio
+		lasting := lastingHitRatio(int(clientOf(t, addr).DBSize(t.Context()).Val()))
+		if (math.Abs(got-lasting) < 0.04) != warms {
+			t.Errorf("--warmup %s: hit ratio %.3f, under a lasting load %.3f", warmup, got, lasting)
+		}
+	}
+}
+
+func TestACacheOfOthersIsNeitherWarmedNorReset(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	addr := startCache(t)
+	clientOf(t, addr).Set(t.Context(), "theirs", "v", 0)
+	codes := recordOfLine(t, "redis://%s %s --ttl 1h -n 500 --warmup 1ms --allow-data --allow-eviction", addr, cacheLoad).Notices.Codes()
+	if !slices.Contains(codes, "cache_cold") || !slices.Contains(codes, "keys_not_reset") {
+		t.Errorf("notices: %v", codes)
+	}
+}
+
+func TestKeptKeysNeedNoRightToRemoveThem(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	for _, denied := range []string{"-scan", "-del -unlink"} {
+		addr := peer.Start(t)
+		peer.Dial(t, addr).Do(strings.Fields("ACL SETUSER default " + denied)...)
+		rec := recordOfLine(t, "redis://%s -w twitter-22 --keys 200 --fill-misses -c 2 -n 100 --warmup 0s --keep", addr)
+		if !slices.Contains(rec.Notices.Codes(), "keys_not_reset") {
+			t.Errorf("%s: notices %v", denied, rec.Notices.Codes())
+		}
+	}
+}
+
+func TestAgentsReadBackAfterAReset(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	url, _ := startAgents(t, "a", "b")
+	_, up := bringUp(t, "--nodes", "2")
+	rec := recordOfLine(t, "redis://%s --join %s --agents 2 -w ycsb-d --keys 2000 -c 4 --duration 1s --warmup 100ms --migrate 200", up.Addrs[0], url)
+	if i := rec.Integrity; i == nil || i.Keys == 0 || i.Lost+i.Doubled+i.Unknown != 0 {
+		t.Errorf("integrity = %+v; want keys checked, and none lost", i)
+	}
+	for _, addr := range up.Addrs {
+		if keys := clientOf(t, addr).DBSize(t.Context()).Val(); keys != 0 {
+			t.Errorf("%d keys are left on %s", keys, addr)
+		}
+	}
+}
