@@ -98,10 +98,11 @@ func writeScreen(w io.Writer, warnings notice.List, o Options, document func(squ
 	}
 }
 
-// commandsSection returns a row for each command. The headline has the figures of a single one.
+// commandsSection returns a row for each command. The headline has the figures of a single one,
+// except for its empty replies.
 func (c *column) commandsSection() human.Section {
 	rec := c.first()
-	if len(rec.Operations) < 2 {
+	if len(rec.Operations) == 0 || (len(rec.Operations) == 1 && rec.Operations[0].Misses == 0) {
 		return human.Section{}
 	}
 	latency := func(metric string, l results.Latency, us float64) string {
@@ -110,11 +111,16 @@ func (c *column) commandsSection() human.Section {
 		}
 		return latencyText(l, us)
 	}
-	t := human.NewTable("command", "ops/s", "p50", "p99", "errors")
+	t := human.NewTable("command", "ops/s", "p50", "p99", "errors", "empty replies")
 	for _, op := range busiestOperations(rec.Operations, maxOperations) {
-		t.Add(op.Name, human.Number(op.OpsPerSec), latency("p50", op.Response, op.Response.P50), latency("p99", op.Response, op.Response.P99), human.Count(op.Errors))
+		empty := ""
+		if op.Misses > 0 {
+			empty = human.Percent(float64(op.Misses) / float64(op.Requests-op.Errors))
+		}
+		t.Add(op.Name, human.Number(op.OpsPerSec), latency("p50", op.Response, op.Response.P50), latency("p99", op.Response, op.Response.P99),
+			human.Count(op.Errors), empty)
 	}
-	return human.Section{Gap: true, Table: t, Notes: more(maxOperations, len(rec.Operations), "operation")}
+	return human.Section{Gap: true, Table: t.WithoutEmpty(), Notes: more(maxOperations, len(rec.Operations), "operation")}
 }
 
 // busiestOperations returns all operations in their order, or, if there are too many, those with the most requests.

@@ -31,6 +31,26 @@ func TestSummary(t *testing.T) {
 	}
 }
 
+func TestSummaryShowsEmptyReplies(t *testing.T) {
+	hget := results.Operation{Name: "HGET", Requests: 1000, Errors: 200, Misses: 760}
+	hset := results.Operation{Name: "HSET", Requests: 1000}
+	for _, c := range []struct {
+		ops   []results.Operation
+		shown bool
+	}{
+		{[]results.Operation{hget, hset}, true},
+		{[]results.Operation{hget}, true},
+		{[]results.Operation{hset, hset}, false},
+	} {
+		rec := attached()
+		rec.Operations = c.ops
+		text := summary(t, rec, Options{})
+		if strings.Contains(text, "errors  empty replies\n") != c.shown || strings.Contains(text, " 95.0 %\n") != c.shown {
+			t.Errorf("want a share of empty replies: %v; got:\n%s", c.shown, text)
+		}
+	}
+}
+
 // migrated returns a default run with all that a real record has about its migration.
 func migrated() *results.Record {
 	rec := full()
