@@ -217,7 +217,7 @@ func TestResolvedRuns(t *testing.T) {
 		{[]string{"--target", "redis://h"}, func(c *engine.Config) bool { return c.Migrate == 0 }},
 		{[]string{"--target", "redis://h", "--migrate", "5"}, func(c *engine.Config) bool { return c.Migrate == 5 }},
 		{[]string{"-w", "seed-write"}, func(c *engine.Config) bool {
-			return c.Closed() && c.Requests == 1_000_000 && c.Duration == 0 && c.Connections == 50
+			return c.Closed() && c.Requests == 1_000_000 && c.Duration == 0 && c.Connections == 50 && c.Warmup == 0
 		}},
 		{[]string{"--phase", "ramp,for=3s,from=1,to=2", "--phase", "steady,for=4s,rate=50%"}, func(c *engine.Config) bool {
 			return c.Rate == engine.RateProbe && c.Duration.Seconds() == 7 && c.Phases[1].Name == "steady"
