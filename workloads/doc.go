@@ -38,7 +38,8 @@
 // # Adding a preset or a placeholder
 //
 // A preset is a YAML file in workloads/presets, with its source, the published numbers and its
-// differences from them, and its name in a group of workloads.go. Then run "go test ./workloads -rewrite";
-// "scripts/trials presets" runs all of them on the reference or a real cluster. A placeholder is a
-// kind in program.go, a case in stream_steps.go, and its name in form.go, line_syntax.go or both.
+// differences from them, its name in a group of workloads.go, and a row in preset_server_test.go.
+// Then run "go test ./workloads -rewrite"; "scripts/trials presets" runs all of them on the reference
+// or a real cluster. A placeholder is a kind in program.go, a case in stream_steps.go, and its
+// name in form.go, line_syntax.go or both.
 package workloads
