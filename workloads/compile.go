@@ -104,6 +104,9 @@ func (s *Spec) CompileWith(o Options, locate func(name string) string) (*Workloa
 		return nil, err
 	}
 	w.compileOperations()
+	for _, p := range w.load.picks {
+		p.family.inserted = p.family.inserted || p.request.insert
+	}
 	w.completeReach()
 	w.compileLives()
 	w.compileFamilyStage()

@@ -24,6 +24,7 @@ type family struct {
 	bits         content // of the bitmaps in the preload
 	counter      bool
 	absent       bool // the preload does not write its keys
+	inserted     bool // some operation inserts keys
 	apart        bool // see Spec.keysApart
 	elements     elements
 	shaping      *shaping // nil if the family has no shapes

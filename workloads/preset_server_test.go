@@ -55,12 +55,12 @@ var presetClaims = map[string]presetClaim{
 	"mixgraph":             {},
 	"cachelib-kvcache-reg": {empty: byName{"lone get": 100}, keys: 3000},
 
-	"twitter-12": {empty: byName{"GET": 0.58}, newKeys: 0.7945, keys: 3000},
+	"twitter-12": {empty: byName{"GET": 0.58}, newKeys: 0.7945},
 	"twitter-14": {empty: byName{"GET": 13.5 * 22 / 26}, keys: 3000}, // 13.5 % of the keys get 22 DELs for 4 SETs; published: 12.18
 	"twitter-15": {newKeys: 0.9922},
 	"twitter-18": {empty: byName{"GET": 0.2, "gets": 0.2, "add": 100}}, // every key exists
 	"twitter-22": {empty: byName{"GET": 87.5}},
-	"twitter-23": {empty: byName{"GET": 2.59}, newKeys: 0.2582},
+	"twitter-23": {empty: byName{"GET": 2.59}, newKeys: 0.2582, keys: 10_000}, // with few keys, DELs meet recent ones
 	"twitter-37": {empty: byName{"GET": 59.38}, n: 500},
 	"twitter-50": {empty: byName{"GET": 45.9}, n: 200},
 	"twitter-52": {empty: byName{"GET": 1.89, "gets": 1.89, "add": 100}},

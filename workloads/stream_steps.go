@@ -152,7 +152,11 @@ func (s *stream) keyOrMiss(d *drawn) (at int, keySlot slot.Slot) {
 		return s.key(f, d.n, d.tag, d.member)
 	}
 	_, size := f.tagKeys(d.tag)
-	return s.key(f, d.n+f.keys, d.tag, d.member+size)
+	beyond := d.n
+	if f.inserted { // only its own later inserts are known to be absent
+		beyond = s.program.streams*(s.cursors[f.index].inserted+d.n%f.keys) + s.index
+	}
+	return s.key(f, f.keys+beyond, d.tag, d.member+size)
 }
 
 // usualValue writes a value of the family's sizes, as in {pairs}.
