@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/resp"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -72,7 +73,7 @@ type hook struct{ node int16 }
 func (h hook) DialHook(next redis.DialHook) redis.DialHook {
 	pace := clients.NewPace()
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		return clients.Open(ctx, pace, func() (net.Conn, error) { return next(ctx, network, addr) })
+		return clients.Open(ctx, pace, func() (net.Conn, error) { return endpoint.ResetIfUnanswered(next(ctx, network, addr)) })
 	}
 }
 

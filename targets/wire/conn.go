@@ -81,6 +81,10 @@ type socket struct {
 	fd   int
 	open bool       // whether fd is valid
 	tls  *tlsStream // nil without TLS, and in a netLoop
+
+	// answered is set on closing if no reply is missing. Any other end resets the connection,
+	// so that no request arrives after it was given up (see endpoint.ResetOnClose).
+	answered bool
 }
 
 // hasUnsent reports whether TLS records wait for the socket to take data again.

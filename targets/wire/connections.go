@@ -217,6 +217,7 @@ func (c *core) close(k *conn) {
 	k.node.live--
 	k.state = connClosed
 	k.generation++
+	k.socket.answered = k.head == k.sent && k.partial == 0
 	k.head, k.partial = k.sent, 0
 	k.reader, k.firstAt, k.firstError = resp.ReplyReader{}, 0, k.firstError[:0]
 	c.closing = append(c.closing, k.socket)

@@ -219,6 +219,7 @@ func (l *netLoop) shut(closing []socket) {
 			delete(l.links, s.fd)
 			n.cancel()
 			if n.conn != nil {
+				endpoint.ResetOnClose(n.conn, !s.answered)
 				_ = n.conn.Close()
 				close(n.out)
 			}
@@ -293,6 +294,7 @@ func dialNet(ctx context.Context, addr string) (net.Conn, error) {
 		_ = conn.Close()
 		return nil, errors.Join(errSelf, syscall.ECONNREFUSED)
 	}
+	endpoint.ResetOnClose(conn, true) // see socket.answered
 	return conn, nil
 }
 

@@ -29,6 +29,9 @@ func dialSocket(addr netip.AddrPort, path string) (fd int, err error) {
 		err = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
 	}
 	if err == nil {
+		err = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // see socket.answered
+	}
+	if err == nil {
 		err = unix.Connect(fd, to)
 	}
 	if err != nil && err != unix.EINPROGRESS {

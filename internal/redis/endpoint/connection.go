@@ -44,9 +44,9 @@ func (u URL) Connection(config *tls.Config) Connection {
 // Dial opens a connection without a client library. The caller sends Greeting next.
 func (c Connection) Dial(ctx context.Context, dialer *net.Dialer, addr string) (net.Conn, error) {
 	if c.TLS != nil {
-		return (&tls.Dialer{NetDialer: dialer, Config: c.TLSFor(addr)}).DialContext(ctx, Network(addr), addr)
+		return ResetIfUnanswered((&tls.Dialer{NetDialer: dialer, Config: c.TLSFor(addr)}).DialContext(ctx, Network(addr), addr))
 	}
-	return dialer.DialContext(ctx, Network(addr), addr)
+	return ResetIfUnanswered(dialer.DialContext(ctx, Network(addr), addr))
 }
 
 // Current returns the options with the password that is valid now, and that stays fixed.
