@@ -54,7 +54,7 @@ type row struct {
 }
 
 func table() []row {
-	return slices.Concat(comparisonRows, loadRows, moveFigureRows(), copyRows, balanceRows, readerRows, requestRows, openSlotRows, presetRows(), timedRows())
+	return slices.Concat(comparisonRows, loadRows, moveFigureRows(), copyRows, balanceRows, readerRows, requestRows, openSlotRows, dropRows, presetRows(), timedRows())
 }
 
 func TestTable(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -66,6 +67,7 @@ type Cluster struct {
 	primaries int
 	addrs     []string // of Nodes, without TLS
 	isCluster bool
+	drop      atomic.Pointer[drop]
 }
 
 // Start starts a staging cluster, and returns when its application runs.
@@ -149,16 +151,19 @@ func (c *Cluster) startDistantNodes(o Options) {
 			announced = c.addrs[i]
 		}
 		c.Nodes[i].Text("AUTH", adminPassword)
-		reachable := distant(c.t, announced, o.RoundTrip)
+		reachable := c.distant(announced, o.RoundTrip)
 		c.Flags = append(c.Flags, "--map", announced+"="+reachable)
 		c.URL = cmp.Or(c.URL, scheme+reachable)
 	}
 }
 
 // distant returns an address at which a server is a round trip away.
-func distant(t testing.TB, addr string, roundTrip time.Duration) string {
-	handshake := func(ctx context.Context, _ *tcpproxy.Conn) bool { return await.Pause(ctx, roundTrip) == nil } // that of TCP
-	return testkit.Proxy(t, addr, tcpproxy.Options{Delay: roundTrip / 2, OnConnect: handshake}).Addr()
+func (c *Cluster) distant(addr string, roundTrip time.Duration) string {
+	handshake := func(ctx context.Context, conn *tcpproxy.Conn) bool { // that of TCP
+		conn.Requests = c.relayRequests
+		return await.Pause(ctx, roundTrip) == nil
+	}
+	return testkit.Proxy(c.t, addr, tcpproxy.Options{Delay: roundTrip / 2, OnConnect: handshake}).Addr()
 }
 
 // connectNodes assigns the slots and the replicas.
@@ -184,7 +189,7 @@ func (c *Cluster) startSentinel(o Options) {
 	c.Sentinel = peer.Dial(c.t, addr)
 	c.Sentinel.Text("AUTH", adminPassword)
 	c.Sentinel.Await(c.addrs[1], "SENTINEL", "REPLICAS", sentinelName)
-	c.URL = "redis+sentinel://" + distant(c.t, addr, o.RoundTrip) + "/" + sentinelName
+	c.URL = "redis+sentinel://" + c.distant(addr, o.RoundTrip) + "/" + sentinelName
 }
 
 func portOf(addr string) string {
