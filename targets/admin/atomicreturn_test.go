@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -19,12 +20,16 @@ import (
 type returningPair struct {
 	targets.Cluster
 	owners   *slot.Topology
-	failures int // of atomic moves, still to come
-	polls    int // until the slots arrive on b
+	failures int       // of atomic moves, still to come
+	polls    int       // until the slots arrive on b
+	back     time.Time // when the link returns
 	moves    []string
 }
 
 func (c *returningPair) Topology(context.Context) (*slot.Topology, error) {
+	if time.Now().Before(c.back) {
+		return nil, context.DeadlineExceeded
+	}
 	t := c.owners.Clone()
 	for s := slot.Slot(1); s <= 3 && c.polls > 0; s++ {
 		t.SetOwner(s, 0)
@@ -33,6 +38,9 @@ func (c *returningPair) Topology(context.Context) (*slot.Topology, error) {
 }
 
 func (c *returningPair) Transits(context.Context) ([]nodes.Transit, error) {
+	if time.Now().Before(c.back) {
+		return nil, context.DeadlineExceeded
+	}
 	if c.polls--; c.polls <= 0 {
 		return nil, nil
 	}
@@ -65,18 +73,21 @@ func (c *returningPair) Migrate(_ context.Context, moves []targets.Move, how tar
 func TestSlotsReturnAsTheyMoved(t *testing.T) {
 	for name, test := range map[string]struct {
 		keyByKey, wasEmpty bool
+		drop               time.Duration
 		failures, polls    int
 		moves, notice      string
 	}{
-		"key by key":       {keyByKey: true, moves: "1 2 3"},
-		"atomically":       {moves: "1atomic 2atomic 3atomic"},
-		"still under way":  {polls: 3, moves: "1atomic 2atomic 3atomic"},
-		"a single failure": {failures: 1, moves: "1atomic 2atomic 3atomic"},
-		"lasting failures": {failures: 100, moves: "1 2 3", notice: "no fork"},
-		"the last slot":    {wasEmpty: true, moves: "1atomic 3atomic 2", notice: "last slot"},
+		"key by key":        {keyByKey: true, moves: "1 2 3"},
+		"atomically":        {moves: "1atomic 2atomic 3atomic"},
+		"still under way":   {polls: 3, moves: "1atomic 2atomic 3atomic"},
+		"after a link drop": {drop: 15 * time.Second, polls: 3, moves: "1atomic 2atomic 3atomic"},
+		"a single failure":  {failures: 1, moves: "1atomic 2atomic 3atomic"},
+		"lasting failures":  {failures: 100, moves: "1 2 3", notice: "no fork"},
+		"the last slot":     {wasEmpty: true, moves: "1atomic 3atomic 2", notice: "last slot"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := &returningPair{owners: slot.Even(slot.DefaultCount, []slot.Node{{ID: "a"}, {ID: "b"}}), failures: test.failures, polls: test.polls}
+			c.back = time.Now().Add(test.drop)
 			if test.wasEmpty {
 				for s := range slot.In(c.owners.Owned(1)) {
 					c.owners.SetOwner(s, 0)

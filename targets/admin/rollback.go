@@ -56,13 +56,21 @@ func rollBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEv
 		return Outcome{Left: &left}
 	}
 	recall(cluster, c.Servers, c.Since)
-	if err := r.awaitAtomic(ctx); err != nil {
-		return Outcome{Left: &left, Stuck: []string{err.Error()}}
-	}
+	awaited := !slices.ContainsFunc(c.Slots, func(s ChangedSlots) bool { return s.Atomic })
 	var p plan
 	var errs []error
 	for progress := time.Now(); ; {
 		members, err := r.servers.Members(ctx)
+		if err == nil && !awaited { // only now, since the link may have been down until this reply
+			switch err := r.awaitAtomic(ctx); {
+			case errors.Is(err, errStillMoving):
+				return r.outcome(&left, plan{stuck: []string{err.Error()}})
+			case err == nil:
+				awaited = true
+				progress = time.Now()
+				continue
+			}
+		}
 		if err != nil {
 			p, errs = plan{stuck: []string{err.Error()}}, nil
 		} else {
