@@ -217,3 +217,30 @@ func owner(t *testing.T, n *nodes.Nodes, s slot.Slot) int {
 		}
 	}
 }
+
+// A connection that breaks during the count of leftovers leaves a slot importing.
+func TestBalancerClosesASlotOfAnAtomicStep(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	n, err := redis.Connect(ctx, "redis://"+redistest.Launch(t, 2).Access().Addrs[0], redis.AttachOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	from := owner(t, n, 7)
+	ids := n.List()
+	if _, err := n.Do(ctx, 1-from, "CLUSTER", "SETSLOT", 7, "IMPORTING", ids[from].ID); err != nil {
+		t.Fatal(err)
+	}
+	log := &journal{[]MoveLine{
+		{Event: EventBegin, Schema: MoveLogSchema, Run: "dead"},
+		{Event: EventMove, Step: 1, Slots: SlotRanges{{First: 0, Last: 9}}, From: ids[from].ID, To: ids[1-from].ID, How: string(targets.Atomic)},
+	}}
+	b, _, err := BeginBalance(ctx, n, BalanceOptions{Keep: log.keep, Say: func(string) {}, Left: log.left(t)})
+	if err != nil { // it refuses to begin while a slot is open
+		t.Fatal(err)
+	}
+	if err := b.End(ctx, nil); err != nil || owner(t, n, 7) != from {
+		t.Errorf("the slot has moved, or: %v", err)
+	}
+}

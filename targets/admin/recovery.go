@@ -112,23 +112,26 @@ func (b *Balancer) checkRestart(ctx context.Context, left LeftOpen) error {
 // The groups of a step move one after the other. Apart from the slots that are marked as
 // moving or have keys on two nodes, only the first group not logged as moved can be
 // inconsistent: some nodes may not know its new owner yet, or a failover hides its keys.
+//
+// The servers end an atomic step, and delete the copies. But the count of leftovers before it may
+// have left a slot marked.
 func halfMoved(ctx context.Context, n *nodes.Nodes, steps []OpenStep) (open []nodes.Transit, err error) {
-	if steps[0].How == string(targets.Atomic) {
-		return nil, nil // the servers end it, and delete the copies
-	}
+	byKey := steps[0].How != string(targets.Atomic)
 	transits, err := n.Transits(ctx)
 	if err != nil {
 		return nil, err
 	}
-	strays, err := n.Strays(ctx)
-	if err != nil {
-		return nil, err
+	var strays []nodes.Stray
+	if byKey {
+		if strays, err = n.Strays(ctx); err != nil {
+			return nil, err
+		}
 	}
 	for _, step := range steps {
 		var slots []slot.Slot
 		for i, s := range step.Left {
 			marked := slices.ContainsFunc(transits, func(t nodes.Transit) bool { return t.Holds(s) })
-			if i < nodes.MaxOpenSlots || marked || slices.ContainsFunc(strays, func(stray nodes.Stray) bool { return stray.Slot == s }) {
+			if (byKey && i < nodes.MaxOpenSlots) || marked || slices.ContainsFunc(strays, func(stray nodes.Stray) bool { return stray.Slot == s }) {
 				slots = append(slots, s)
 			}
 		}

@@ -25,7 +25,8 @@ type arrangement struct {
 	made     time.Time
 	ahead    bool // it was made by CheckAhead
 
-	atomic RangeMover // nil: key by key, for which the rest is set
+	hiding map[int]bool // by destination: see hidesKeys
+	atomic RangeMover   // nil: key by key, for which the rest is set
 
 	ownSlots slot.Count
 	ports    map[[2]int]int
@@ -54,7 +55,7 @@ func (n *Nodes) arranged(ctx context.Context, moves []targets.Move, strategy tar
 }
 
 func (n *Nodes) arrange(ctx context.Context, moves []targets.Move, wanted targets.Strategy) (*arrangement, error) {
-	a := &arrangement{moves: slices.Clone(moves), strategy: wanted, made: time.Now()}
+	a := &arrangement{moves: slices.Clone(moves), strategy: wanted, made: time.Now(), hiding: map[int]bool{}}
 	can, atomic, err := n.strategies(ctx, wanted)
 	if err != nil {
 		return nil, err
@@ -68,7 +69,7 @@ func (n *Nodes) arrange(ctx context.Context, moves []targets.Move, wanted target
 		if _, err := n.checkMoves(ctx, moves); err != nil {
 			return nil, err
 		}
-		return a, nil
+		return n.withHiding(ctx, a)
 	}
 	if a.ownSlots, err = n.OwnSlots(ctx); err != nil {
 		return nil, err
@@ -82,6 +83,16 @@ func (n *Nodes) arrange(ctx context.Context, moves []targets.Move, wanted target
 	for _, b := range batches(moves) {
 		a.sources[b.From] = m.nodes[b.From].sourceTraits(ctx)
 		_, _ = m.nodes[b.To].databases(ctx) // it remembers a node that has only one
+	}
+	return n.withHiding(ctx, a)
+}
+
+// withHiding fills in a.hiding.
+func (n *Nodes) withHiding(ctx context.Context, a *arrangement) (_ *arrangement, err error) {
+	for _, b := range batches(a.moves) {
+		if a.hiding[b.To], err = n.hidesKeys(ctx, n.node(b.To)); err != nil {
+			return nil, err
+		}
 	}
 	return a, nil
 }

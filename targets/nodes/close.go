@@ -176,10 +176,10 @@ func (m *mover) findSides(ctx context.Context, u *unfinished) (source, destinati
 	m.nodes = m.all.all()
 	u.From = source.node
 	u.To = destination.node
-	if source.keys, err = m.nodes[source.node].countHidden(ctx, u.Slot, source, destination.id()); err != nil {
+	if source.keys, err = m.countHidden(ctx, u.Slot, source, destination.id()); err != nil {
 		return source, destination, err
 	}
-	destination.keys, err = m.nodes[destination.node].countHidden(ctx, u.Slot, destination, source.id())
+	destination.keys, err = m.countHidden(ctx, u.Slot, destination, source.id())
 	return source, destination, err
 }
 
@@ -192,42 +192,6 @@ func (m *mover) claimant(ctx context.Context, s slot.Slot, listed View) (_ View,
 		}
 	}
 	return View{}, false
-}
-
-// countHidden counts a node's keys of a slot in all databases. Since it has
-// atomic migrations, Redis says 0 of a slot that it neither owns nor imports,
-// whatever it holds. Such a node imports the slot from peer for the moment of
-// counting.
-func (n node) countHidden(ctx context.Context, s slot.Slot, own side, peer string) (int64, error) {
-	counts, err := n.countEverywhere(ctx, []slot.Slot{s})
-	if err != nil {
-		return 0, err
-	}
-	if counts[0] > 0 || own.claims(s) || own.hasOpen(s) || peer == own.id() {
-		return counts[0], nil
-	}
-	if hides, err := n.hidesKeys(ctx); err != nil || !hides {
-		return 0, err
-	}
-	answers, err := n.pipeline(ctx, CallTimeout, [][]any{
-		{"CLUSTER", "SETSLOT", int(s), "IMPORTING", peer}, countCommand(s), {"CLUSTER", "SETSLOT", int(s), "STABLE"},
-	})
-	if err != nil {
-		return 0, err
-	}
-	if err := errors.Join(answers[0].Err(), answers[1].Err(), answers[2].Err()); err != nil {
-		return 0, fmt.Errorf("node %s: count the keys of slot %d: %w", n.Addr(), s, err)
-	}
-	return answers[1].Int64()
-}
-
-// hidesKeys reports whether a node may be a Redis with atomic migrations.
-func (n node) hidesKeys(ctx context.Context) (bool, error) {
-	_, err := n.do(ctx, "CLUSTER", "MIGRATION", "STATUS", "ALL")
-	if err != nil && !IsErrorReply(err) {
-		return false, err
-	}
-	return (err == nil || isRefusal(err, "NOPERM")) && !n.servesDuringMigrate(ctx), nil
 }
 
 // tellOwner tells the other side who owns a slot. A node that imports a slot

@@ -341,6 +341,9 @@ func (n *Nodes) Migrate(ctx context.Context, moves []targets.Move, how targets.M
 		return nil, err
 	}
 	a, err := n.arranged(ctx, moves, how.Strategy)
+	if err == nil && !how.Disposable {
+		err = n.refuseHidden(ctx, moves, a.hiding) // for all slots now, so that it is no part of the migration time
+	}
 	switch {
 	case err != nil:
 		return nil, err

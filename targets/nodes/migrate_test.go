@@ -22,7 +22,7 @@ func realCluster(t *testing.T, s *peer.Server, slots ...string) (*Nodes, peer.Cl
 	var addrs []string
 	var list []slot.Node
 	for range slots {
-		addr := netip.MustParseAddrPort(s.Start(t, "--cluster-enabled", "yes"))
+		addr := netip.MustParseAddrPort(s.Start(t, "--cluster-enabled", "yes", "--enable-debug-command", "yes"))
 		addrs = append(addrs, addr.String())
 		list = append(list, slot.Node{Host: addr.Addr().String(), Port: int(addr.Port())})
 	}

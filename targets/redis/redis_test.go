@@ -395,7 +395,11 @@ func TestMigrateInterruptedWithinASlot(t *testing.T) {
 func TestMigrateRefusesLeftovers(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	c := redistest.LaunchOn(t, peer.Redis7, redis.LaunchOptions{Nodes: 3}) // Redis 8 hides the keys of a slot that a node does not own
+	peer.Each(t, peer.Servers, refusesLeftovers)
+}
+
+func refusesLeftovers(t *testing.T, server *peer.Server) {
+	c := redistest.LaunchOn(t, server, redis.LaunchOptions{Nodes: 3})
 	moves, slots := plan(t, c, 1)
 	key := fill(t, clusterClient(t, c), slots, 1)[slots[0]][0]
 	ctx := testkit.Context(t)
@@ -416,13 +420,21 @@ func TestMigrateRefusesLeftovers(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	begun := false
-	_, err = c.Migrate(ctx, moves, targets.Migration{Begin: func(targets.Move) { begun = true }})
-	if err == nil || !strings.Contains(err.Error(), "already holds 1 keys") || begun {
-		t.Errorf("got error %v, begun %v; want a refusal before any move begins", err, begun)
+	about, err := c.Describe(ctx)
+	if err != nil {
+		t.Fatal(err)
 	}
-	checkNothingOpen(t, c)
-	checkCounts(t, c, moves[0].To, slots, 1)
+	for _, strategy := range about.Can.Strategies {
+		begun := false
+		_, err = c.Migrate(ctx, moves, targets.Migration{Strategy: strategy, Begin: func(targets.Move) { begun = true }})
+		if err == nil || !strings.Contains(err.Error(), "already holds 1 keys") || begun {
+			t.Errorf("%s: got error %v, begun %v; want a refusal before any move begins", strategy, err, begun)
+		}
+		checkNothingOpen(t, c)
+	}
+	if keyspace := to.Info(ctx, "keyspace").Val(); !strings.Contains(keyspace, "keys=1,") { // Redis 8 counts 0 in the slot
+		t.Errorf("the destination holds %q, want its one key", keyspace)
+	}
 	checkCounts(t, c, moves[0].From, slots, 1)
 }
 
