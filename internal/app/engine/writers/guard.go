@@ -202,7 +202,8 @@ func (g *Guard) judge(ctx context.Context) error {
 // findWrites holds the changes to other keys against the number of keys that have vanished by themselves.
 func (o Options) findWrites(ctx context.Context, t *tracking) error {
 	changes, key := t.changed()
-	vanished, groupCalls, err := t.counted(ctx)
+	c, err := t.counted(ctx)
+	vanished := c.vanishedKeys + c.expiredFields
 	switch {
 	case err != nil:
 		return err
@@ -210,8 +211,10 @@ func (o Options) findWrites(ctx context.Context, t *tracking) error {
 		return fmt.Errorf("%w (the key %.60q has changed; %s in all)", ErrFound, key, human.Counted(changes, "change"))
 	case changes > vanished:
 		return fmt.Errorf("%w (keys such as %.60q changed %d times, and only %d expired or were evicted)", ErrFound, key, changes, vanished)
-	case groupCalls > 0 && !(o.UsesGroups && t.underLoad):
-		return fmt.Errorf("%w (%s of consumer groups, such as XREADGROUP or XACK)", ErrFound, human.Counted(groupCalls, "command"))
+	case c.groupCalls > 0 && !(o.UsesGroups && t.underLoad):
+		return fmt.Errorf("%w (%s of consumer groups, such as XREADGROUP or XACK)", ErrFound, human.Counted(c.groupCalls, "command"))
+	case changes > c.vanishedKeys:
+		return fmt.Errorf("keys such as %.60q have changed, perhaps because hash fields expired", key)
 	case changes > 0 && o.KeysVanish && t.underLoad:
 		return fmt.Errorf("the key %.60q has changed, perhaps by expiry or eviction", key)
 	}

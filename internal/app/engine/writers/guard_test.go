@@ -225,3 +225,24 @@ func TestNewLookAfterTheLoad(t *testing.T) {
 		t.Errorf("%v, want %s", err, found)
 	}
 }
+
+// TestExpiringFieldsHideNoWriter lets five fields expire, for which the server names their hash once.
+func TestExpiringFieldsHideNoWriter(t *testing.T) {
+	peer.Each(t, []*peer.Server{peer.Redis8, peer.Valkey}, func(t *testing.T, server *peer.Server) {
+		addr := server.Start(t, "--enable-debug-command", "yes")
+		other := peer.Dial(t, addr)
+		send(t, other, "DEBUG SET-ACTIVE-EXPIRE 0;HSET visit lasting 1;HSETEX visit PX 50 FIELDS 5 a 1 b 1 c 1 d 1 e 1")
+		g := guardAt(t, "redis://"+addr, Options{})
+		g.Restart(t.Context())
+		send(t, other, "DEBUG SET-ACTIVE-EXPIRE 1")
+		other.Await(":1", "HLEN", "visit")
+		send(t, other, "SET order 1")
+		if err := g.Check(t.Context()); err == nil {
+			t.Error("the write passes for an expiry")
+		}
+		send(t, other, "MSET a 1 b 1 c 1 d 1 e 1")
+		if err := g.Check(t.Context()); outcome(err) != found {
+			t.Errorf("with more changes than expired fields: %v, want %s", err, found)
+		}
+	})
+}

@@ -185,22 +185,22 @@ func (t *tracking) catchUp(ctx context.Context) error {
 	return errInterrupted
 }
 
-// counted returns how many keys have expired or were evicted since the tracking began, and how
-// many commands of consumer groups were run.
-func (t *tracking) counted(ctx context.Context) (vanished, groupCalls int64, err error) {
-	info, err := t.primaryInfo(ctx)
-	vanished = vanishedKeys(info) - vanishedKeys(t.before)
-	groupCalls = calls(info, groupCommand.MatchString) - calls(t.before, groupCommand.MatchString)
-	return max(0, vanished), max(0, groupCalls), err
+// counts is what the primary has counted since a tracking began.
+type counts struct {
+	vanishedKeys  int64 // expired or evicted; each explains one change
+	expiredFields int64 // any number of them may share one change of their hash
+	groupCalls    int64 // commands of consumer groups
 }
 
-// vanishedKeys adds up the counters of changes that no client has made. One that a server lacks
-// explains no change.
-func vanishedKeys(info serverinfo.Info) (n int64) {
-	for _, counter := range []string{"expired_keys", "evicted_keys", "expired_subkeys", "expired_fields"} {
-		n += max(0, info.Int(counter))
-	}
-	return n
+// counted reads the primary's counters. One that a server lacks explains no change.
+func (t *tracking) counted(ctx context.Context) (counts, error) {
+	info, err := t.primaryInfo(ctx)
+	rise := func(counter string) int64 { return max(0, info.Int(counter)-max(0, t.before.Int(counter))) }
+	return counts{
+		vanishedKeys:  rise("expired_keys") + rise("evicted_keys"),
+		expiredFields: rise("expired_subkeys") + rise("expired_fields"),
+		groupCalls:    max(0, calls(info, groupCommand.MatchString)-calls(t.before, groupCommand.MatchString)),
+	}, err
 }
 
 func (t *tracking) primaryInfo(ctx context.Context) (serverinfo.Info, error) {
