@@ -23,12 +23,18 @@ func (s Target) CheckUnused(ctx context.Context) error {
 		if s.Topology.Slots(i) == 0 {
 			return nil
 		}
-		clients, _, err := s.OtherClients(ctx, i)
+		clients, onlyOthers, err := s.OtherClients(ctx, i)
 		if err != nil {
 			return fmt.Errorf("%s does not list its clients (%w)", node.Addr(), err)
 		}
 		if user := firstUser(clients); user != "" {
 			return fmt.Errorf("the client %s uses %s", user, node.Addr())
+		}
+		for _, client := range clients {
+			isAsker := !onlyOthers && len(clients) == 1
+			if client["cmd"] == "" && !isAsker { // as on Dragonfly
+				return fmt.Errorf("%s does not tell what its client %s does", node.Addr(), client["addr"])
+			}
 		}
 		return nil
 	})

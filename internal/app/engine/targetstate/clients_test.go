@@ -30,6 +30,8 @@ func TestCheckUnused(t *testing.T) {
 		watches, unused bool
 	}{
 		"an exporter":            {reply: exporter, unused: true},
+		"no last commands":       {reply: "id=1 addr=worker idle=9 phase=process\nid=2 addr=run idle=0 phase=process"},
+		"nobody but the run":     {reply: "id=2 addr=run idle=0 phase=process", unused: true},
 		"a nil reply":            {},
 		"a failover by Sentinel": {reply: exporter, watches: true},
 	} {
