@@ -24,6 +24,7 @@ type returningPair struct {
 	polls    int       // until the slots arrive on b
 	back     time.Time // when the link returns
 	moves    []string
+	mayEvict bool // some migration was allowed to
 }
 
 func (c *returningPair) Topology(context.Context) (*slot.Topology, error) {
@@ -58,6 +59,7 @@ func (c *returningPair) CountKeys(_ context.Context, node int, slots []slot.Slot
 }
 
 func (c *returningPair) Migrate(_ context.Context, moves []targets.Move, how targets.Migration) (moved []targets.Moved, _ error) {
+	c.mayEvict = c.mayEvict || how.MayEvict
 	if how.Strategy == targets.Atomic && c.failures > 0 {
 		c.failures--
 		return nil, errors.New("no fork")
@@ -104,6 +106,9 @@ func TestSlotsReturnAsTheyMoved(t *testing.T) {
 				t.Fatal(err)
 			}
 			o := RollBack(t.Context(), c, changes)
+			if c.mayEvict {
+				t.Errorf("%s: the way back may evict the user's keys", name)
+			}
 			said := strings.Join(o.Notices.Texts(), "")
 			if strings.Join(c.moves, " ") != test.moves || len(o.Stuck) > 0 || (said == "") != (test.notice == "") || !strings.Contains(said, test.notice) {
 				t.Errorf("%s: moves %v, stuck %v, notice %q", name, c.moves, o.Stuck, said)
