@@ -48,6 +48,8 @@ var (
 	clock     = regexp.MustCompile(`^([-_T ./]?)([01]\d|2[0-3])[-:_./h]?([0-5]\d)(?:[-:_./m]?([0-5]\d))?`)
 	ipAddress = regexp.MustCompile(`(?:^|\D)(\d{1,3}(?:(?:\.\d{1,3}){3}|(?:-\d{1,3}){3}|(?:_\d{1,3}){3}))(?:\D|$)`)
 	laterYear = regexp.MustCompile(`^20\d\d(\D|$)`)
+	// ElastiCache and MemoryDB append the shard's number to the name of a snapshot, which often ends with a date.
+	shardNumber = regexp.MustCompile(`-00(0[1-9]|[1-9]\d)\.rdb$`)
 )
 
 // date is one in a path.
@@ -80,6 +82,8 @@ type datedPath struct {
 func datedPathOf(path string, savedUnix int64) *datedPath {
 	name := withoutPacking(path)
 	p := &datedPath{name: name}
+	shard := shardNumber.FindString(name)
+	name = strings.TrimSuffix(name, shard)
 	for order, forms := range dateForms() {
 		r := &p.readings[order]
 		var series []byte
@@ -93,7 +97,7 @@ func datedPathOf(path string, savedUnix int64) *datedPath {
 				at++
 			}
 		}
-		r.series = oldCopy.ReplaceAllString(string(series), "$1")
+		r.series = oldCopy.ReplaceAllString(string(series), "$1") + shard
 	}
 	var dated [dateOrders]int
 	for order, r := range p.readings {

@@ -48,3 +48,22 @@ func TestPathsOfTwoNights(t *testing.T) {
 		}
 	}
 }
+
+func TestExportedShardsAreNoTimes(t *testing.T) {
+	of := func(name string, savedUnix int64) *Provenance {
+		return &Provenance{Content: name, Saves: []SaveFacts{{Path: "prod-" + name, Argument: "prod-" + name, SavedUnix: savedUnix}}}
+	}
+	for pair, want := range map[string]Proof{
+		"2026-03-02-0001.rdb 2026-03-02-0002.rdb":             NoProof,
+		"2026-03-02-0012.rdb.gz 2026-03-03-0001.rdb.gz":       NoProof,
+		"02-03-2026-0001.rdb 02-03-2026-0002.rdb":             NoProof,
+		"2026-03-02-0002.rdb 2026-03-03-0002.rdb":             SamePath,
+		"2026-03-02-05-10-0002.rdb 2026-03-03-05-12-0002.rdb": SamePath,
+		"2026-03-02-0000.rdb 2026-03-02-0100.rdb":             SamePath,
+	} {
+		first, second, _ := strings.Cut(pair, " ")
+		if got := of(second, 1772400001).RelationTo(of(first, 1772400000)); got.Proof != want {
+			t.Errorf("%s: %+v, want the proof %d", pair, got, want)
+		}
+	}
+}
