@@ -174,7 +174,7 @@ func (p *Provenance) RelationTo(earlier *Provenance) (r Relation) {
 		return Relation{Proof: SameContent}
 	}
 	if p.isOfOtherNodes(earlier) {
-		return Relation{}
+		return Relation{Older: p.latest().compare(earlier.latest()) < 0}
 	}
 	counterparts := 0
 	paths := lists.Map(p.Saves, func(f SaveFacts) *datedPath { return datedPathOf(f.Path, f.SavedUnix) })
@@ -203,6 +203,18 @@ func (p *Provenance) RelationTo(earlier *Provenance) (r Relation) {
 	}
 	r.Partial = !p.Whole && min(counterparts, len(p.Saves)) < len(earlier.Saves)
 	return r
+}
+
+// MayFollow reports whether a backup is later than another, and no ids show them to be of different servers.
+func (p *Provenance) MayFollow(earlier *Provenance) bool {
+	return !p.isOfOtherNodes(earlier) && p.latest().compare(earlier.latest()) > 0
+}
+
+// SharesPath reports whether two backups have a save at exactly the same path. A pipe has no path.
+func (p *Provenance) SharesPath(other *Provenance) bool {
+	return slices.ContainsFunc(p.Saves, func(a SaveFacts) bool {
+		return a.Path != "" && slices.ContainsFunc(other.Saves, func(b SaveFacts) bool { return a.Path == b.Path || a.asNamed() == b.asNamed() })
+	})
 }
 
 // isOfOtherNodes reports whether node ids show two clusters, or the single saves of two shards.

@@ -69,6 +69,7 @@ func TestRelations(t *testing.T) {
 		"a pipe with the same file":  {dump("dump.rdb", 0), piped(0), Relation{Proof: SameContent}},
 		"a node and its replica":     {node("mon", -day, 0), node("tue", 0, 3), Relation{Proof: SameID}},
 		"two nodes at one path":      {node("data", -9, 0), node("data", 0, 1), Relation{}},
+		"another node, earlier":      {node("data", 0, 0), node("data", -day, 1), Relation{Older: true}},
 		"a longer log":               {log(fewer), log(users), Relation{Proof: SamePath}},
 		"a shorter log":              {log(users), log(fewer), Relation{Proof: SamePath, Older: true}},
 		"a failover":                 {cluster(three, "mon", -day), cluster(failedOver, "tue", 0), Relation{Proof: SameID}},
@@ -84,5 +85,9 @@ func TestRelations(t *testing.T) {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 		})
+	}
+	first, other := node("mon", -day, 0), node("tue", 0, 1)
+	if provenanceOf(t, other.files, other.args).MayFollow(provenanceOf(t, first.files, first.args)) {
+		t.Error("the save of one shard may follow that of another")
 	}
 }
