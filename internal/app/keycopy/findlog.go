@@ -1,6 +1,6 @@
 // A log belongs to one source, and only that source updates the keys in it. A
-// running source is known by its addresses, and a backup by its provenance. Any
-// other source gets a log of its own, to which those keys are the target's.
+// running source is known by its addresses, and a backup by its provenance or its keys.
+// Any other source gets a log of its own, to which those keys are the target's.
 
 package keycopy
 
@@ -14,6 +14,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -49,7 +50,8 @@ func (l *LogLine) sourceName() string {
 // foundLog is the log of earlier copies to the target.
 type foundLog struct {
 	path     string
-	begin    *LogLine // of its latest run
+	begin    *LogLine   // of its latest run
+	runs     []*LogLine // the first line of each
 	modified time.Time
 }
 
@@ -62,12 +64,12 @@ func findLogs(folder string, target []string) (found []foundLog) {
 			continue
 		}
 		path := filepath.Join(folder, entry.Name())
-		begin, err := lastBegin(path)
-		if err != nil || begin == nil || !overlap(begin.Target, target) {
+		runs, err := readBegins(path)
+		if err != nil || len(runs) == 0 || !overlap(runs[len(runs)-1].Target, target) {
 			continue // a file that cannot be read is not the log of this copy
 		}
 		if info, err := os.Stat(path); err == nil {
-			found = append(found, foundLog{path, begin, info.ModTime()})
+			found = append(found, foundLog{path, runs[len(runs)-1], runs, info.ModTime()})
 		}
 	}
 	return found
@@ -75,14 +77,14 @@ func findLogs(folder string, target []string) (found []foundLog) {
 
 const logSuffix = ".jsonl"
 
-// chooseLog returns the log that a run continues, or else a free name like the usual one.
-func chooseLog(now *LogLine, logs []foundLog, usual string) (path string, isNew bool) {
+// chooseLog returns the log that a run continues, or else a free name like the usual one, with a nil begin.
+func chooseLog(now *LogLine, logs []foundLog, usual string) foundLog {
 	own := slices.DeleteFunc(slices.Clone(logs), func(l foundLog) bool { return !now.continues(l.begin) })
 	if len(own) == 0 {
-		path = usual
+		path := usual
 		for n := 2; ; n++ {
-			if begin, _ := lastBegin(path); begin == nil { // opening it reports any error
-				return path, true
+			if runs, _ := readBegins(path); len(runs) == 0 { // opening it reports any error
+				return foundLog{path: path}
 			}
 			path = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(usual, logSuffix), n, logSuffix)
 		}
@@ -98,7 +100,7 @@ func chooseLog(now *LogLine, logs []foundLog, usual string) (path string, isNew 
 			prefer(a.path == usual, b.path == usual),
 			a.modified.Compare(b.modified),
 		)
-	}).path, false
+	})
 }
 
 // prefer orders false before true.
@@ -121,11 +123,14 @@ func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err 
 	if c.DefaultLog != "" {
 		logs = findLogs(filepath.Dir(c.DefaultLog), now.Target)
 	}
+	var chosen foundLog
 	if !named {
-		var isNew bool
-		switch c.Log, isNew = chooseLog(now, logs, c.DefaultLog); {
+		if chosen, err = c.reconsider(ctx, from, now, logs, chooseLog(now, logs, c.DefaultLog)); err != nil {
+			return nil, err
+		}
+		switch c.Log = chosen.path; {
 		case c.Log == c.DefaultLog:
-		case isNew:
+		case chosen.begin == nil:
 			c.tell(fmt.Sprintf("%s is the log of another source, or of a later save: this copy has the log %s", c.DefaultLog, c.Log))
 		default:
 			c.tell("the log of earlier copies between these servers is " + c.Log)
@@ -138,16 +143,26 @@ func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err 
 	if r.begin != nil {
 		now.Named = r.begin.Named
 		c.oldLog = r.begin.Schema == 1
-		c.declared = !now.continues(r.begin)
+		c.declared = !now.continues(r.begin) && !reflect.DeepEqual(r.begin, chosen.begin)
 	}
-	if c.declared && !named { // another copy has just taken the name
+	switch {
+	case !c.declared:
+	case !named: // another copy has just taken the name
 		return nil, errOtherCopy(c.Log, r.begin)
-	} else if c.declared {
+	case now.relationTo(r.begin).Older && c.OnConflict != Replace:
+		if err := c.refuseOlder(ctx, from, r.begin, c.Log); err != nil {
+			return nil, err
+		}
+		c.warn(olderSave.Newf("this save is older than the one that was copied from %s, so it only adds missing keys", r.begin.sourceName()))
+		c.onlyAdds = true
+		now.Source, now.Backup = r.begin.Source, r.begin.Backup // the next run is compared with the newest save too
+	default:
 		c.warn(sourceDeclared.Newf("--log declares that this source continues the copy from %s, although nothing else shows that: "+
 			"the keys that were copied from there are updated, or deleted if it lacks them", r.begin.sourceName()))
 	}
 	r.start(now)
 	c.relation = r.relation
+	c.restores = r.moved && c.OnConflict == Skip && !named
 	c.others = newOtherLogs(now, logs, c.Log)
 	if c.declared || (!named && c.Backup != nil) {
 		c.others.lendTo(c.owned)
@@ -201,9 +216,8 @@ func knownAs(ctx context.Context, side Source) []string {
 	return names
 }
 
-// lastBegin returns the last line with EventBegin in a log. It parses no other
-// lines.
-func lastBegin(path string) (last *LogLine, err error) {
+// readBegins returns the lines with EventBegin in a log. It parses no other lines.
+func readBegins(path string) (all []*LogLine, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -215,9 +229,9 @@ func lastBegin(path string) (last *LogLine, err error) {
 		if bytes.HasPrefix(lines.Bytes(), []byte(`{"event":"begin"`)) {
 			var l LogLine
 			if json.Unmarshal(lines.Bytes(), &l) == nil {
-				last = &l
+				all = append(all, &l)
 			}
 		}
 	}
-	return last, lines.Err()
+	return all, lines.Err()
 }

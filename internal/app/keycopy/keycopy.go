@@ -91,6 +91,7 @@ type Options struct {
 	// LogLine. If the file exists, the copy continues the earlier one, whatever its
 	// source was. It then updates the keys that were written before, and deletes
 	// those that were copied with the same filters and that the source no longer has.
+	// An older save does that only with Replace.
 	Log string
 	// DefaultLog is the usual path of the log, whose name matches copy-*.jsonl. Without
 	// a Log, the copy continues the log of the same source in that folder, or
@@ -173,6 +174,8 @@ type copying struct {
 	// set if only Options.Log says that they are the same.
 	relation backups.Relation
 	declared bool
+	onlyAdds bool    // the source is older than the save in the log, so the keys on the target keep their values
+	restores bool    // the run fills in missing keys from a backup at another path, and so deletes none
 	oldLog   bool    // the log's last run has schema 1
 	snapshot *keeper // nil if no values are saved
 	begun    time.Time

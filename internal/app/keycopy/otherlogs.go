@@ -108,7 +108,8 @@ func (c *copying) settleLog(l *foundLog, j *journal, keys *owned) error {
 	case conflicts.keys == 0:
 	case c.others.now.relationTo(l.begin).Older:
 		c.warn(keysOfOtherSource.Newf("keys that were copied from a later save, %s, count as the target's own (%d), such as %.200q. "+
-			"To go back to this save, which deletes the later keys, pass --log %s", l.begin.sourceName(), conflicts.keys, conflicts.example, shell.Word(l.path)))
+			"To go back to this save, which deletes the later keys, pass --log %s --on-conflict replace",
+			l.begin.sourceName(), conflicts.keys, conflicts.example, shell.Word(l.path)))
 	case c.others.now.Named && c.others.now.continues(l.begin): // the user has left that log on purpose
 		c.warn(keysOfOtherSource.Newf("keys that were copied with the log %s count as the target's own (%d), such as %.200q. To move them "+
 			"to this log, pass --on-conflict replace once", shell.Word(l.path), conflicts.keys, conflicts.example))

@@ -66,6 +66,12 @@ func (c *copying) rereadStale(ctx context.Context, from Source) error {
 	return c.readStale(ctx, from, false)
 }
 
+// forReading returns the state for a pass that writes nothing, and that the summary does not count.
+func (c *copying) forReading() *copying {
+	return &copying{Options: c.Options, wanted: c.wanted, to: c.to, pace: c.pace, owned: c.owned, clocks: c.clocks,
+		count: new(Progress), throttle: c.throttle, runs: c.runs, relative: c.relative, sourceRooms: c.sourceRooms}
+}
+
 // pass reads the source once. For each target node, several goroutines call
 // serve to handle that node's batches.
 func (c *copying) pass(ctx context.Context, from Source, serve func(ctx context.Context, node int) error) error {

@@ -26,6 +26,7 @@ type resumeState struct {
 	relation backups.Relation // of the latest run's source to the last one with other files
 	ties     tie              // of the keys that the latest run writes
 	mixed    bool             // some run has read other files than this one
+	moved    bool             // the latest run's files are at another path than those before; repeating that run does not change it
 }
 
 // start reads the first line of a run.
@@ -42,6 +43,10 @@ func (r *resumeState) start(l *LogLine) {
 	if r.begin != nil {
 		if relation := l.relationTo(r.begin); relation.Proof != backups.SameContent {
 			r.relation = relation
+			r.moved = false
+		}
+		if l.Backup != nil && r.begin.Backup != nil && !l.Backup.SharesPath(r.begin.Backup) {
+			r.moved = true
 		}
 		// Version 1 has no filters. Its keys count as copied with those of the next run.
 		if r.begin.Schema == 1 && r.ties&otherFilters != 0 {

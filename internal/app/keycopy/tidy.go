@@ -9,6 +9,7 @@ import (
 
 	backups "slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/shell"
 )
 
 // perSlot holds a number of keys for each slot.
@@ -98,7 +99,7 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 		c.warn(typeDeletesNone.New("with --type, keys that were copied before stay on the target, even if the source no longer has them"))
 	}
 	skipsTypes := c.Kinds != nil && !c.Follow
-	if _, left := c.owned.counts(); left == 0 || skipsTypes {
+	if _, left := c.owned.counts(); left == 0 || skipsTypes || c.onlyAdds {
 		return nil
 	}
 	defer c.warnOfKept()
@@ -112,6 +113,11 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 	_, isRunning := from.(running)
 	if (!isRunning || c.declared) && seemsForeign(c.relation.Proof, int(c.owned.common.Load()), len(gone)) {
 		c.source.Suspect = allSlots
+	}
+	if c.restores {
+		c.warn(restoredKeysKept.Newf("copied keys that this backup lacks stay on the target (%d), because with --on-conflict skip only "+
+			"a backup at the same path deletes keys. To delete them, pass --log %s", len(gone), shell.Word(c.Log)))
+		return nil
 	}
 	suspect := c.source.Suspect
 	if !flushed && c.Kinds == nil {
@@ -250,7 +256,7 @@ func (c *copying) forgetKeys(names [][]byte) error {
 // older data has again. It deletes those with a value that the copy wrote. The
 // others may be a client's: it returns their names, unless the user keeps such keys.
 func (c *copying) deleteReappeared(ctx context.Context) (others [][]byte, err error) {
-	if c.target.Suspect.isEmpty() || !c.owned.hasDeleted() {
+	if c.target.Suspect.isEmpty() || !c.owned.hasDeleted() || c.onlyAdds || c.restores {
 		return nil, nil
 	}
 	sent := map[string][]version{}

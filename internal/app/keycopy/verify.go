@@ -30,8 +30,7 @@ type Verified struct {
 // verifyAll reads the source again, and compares every key that the copy has
 // written with the target. Clients may write to both sides at the same time.
 func (c *copying) verifyAll(ctx context.Context, from Source) error {
-	again := &copying{Options: c.Options, wanted: c.wanted, to: c.to, pace: c.pace, owned: c.owned, clocks: c.clocks,
-		count: new(Progress), throttle: c.throttle, runs: c.runs, relative: c.relative, sourceRooms: c.sourceRooms}
+	again := c.forReading()
 	c.count.Verifying.Store(again.count)
 	defer c.count.Verifying.Store(nil)
 	v := &Verified{Examples: []string{}}

@@ -19,7 +19,7 @@ const (
 	replace               // replace a value that an earlier run of the copy wrote
 	replaceAgain          // replace a value that this run wrote, since the key was read twice
 	keep                  // leave the target's value
-	unchanged             // leave the value, since an earlier run wrote the same one
+	unchanged             // leave the value, since an earlier run wrote the same one, or a later one
 	doubted               // as unchanged, but the target may have lost the write: compare the value first
 	undecided             // writer.single decides later, since the key's slot is moving
 )
@@ -258,6 +258,10 @@ func (w *writer) decide(b *batch, conflict *error) error {
 // reports whether the target has the key.
 func (c *copying) judge(i *item, there bool) (action, error) {
 	there = there && !c.wouldBeGone[string(i.key)]
+	if c.onlyAdds && there && c.owned.isLeft(i.key) {
+		c.count.Kept.Add(1)
+		return unchanged, nil // keep would take the key out of the log
+	}
 	before := c.owned.claim(i, !there || c.OnConflict == Replace)
 	i.found = before.ties&otherFilters != 0
 	if c.owned.isFollowed(i.key) {

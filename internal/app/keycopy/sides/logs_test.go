@@ -103,7 +103,7 @@ func TestLeavingASharedLog(t *testing.T) {
 func TestTheLogInAConflictWorks(t *testing.T) {
 	target := emptyTarget(t)
 	target.mustCopy(t, writeDump(t, "mon/dump.rdb", numbered("k", 5), 0, ""), keycopy.Options{})
-	later := numbered("k", 4, "k0", "changed", "new", "v")
+	later := numbered("k", 4, "k0", "changed", "k1", "changed", "new", "v")
 	r, err := target.copyFrom(t, writeDump(t, "tue/dump.rdb", later, 1, ""), keycopy.Options{})
 	advice := regexp.MustCompile(`pass --log (\S+)`).FindStringSubmatch(strings.Join(r.Warnings, " "))
 	if err == nil || !strings.Contains(err.Error(), "--log") || advice == nil {

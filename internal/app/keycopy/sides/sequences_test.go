@@ -89,7 +89,7 @@ func (s *testServer) copyFrom(t *testing.T, source string, o keycopy.Options) (*
 func (s *testServer) run(t *testing.T, from Source, o keycopy.Options) (*Report, error) {
 	t.Helper()
 	r, err := (&Job{Source: from, Target: s.url, Options: o, Watch: func() func() { return func() {} }}).Run(t.Context())
-	if r == nil {
+	if r == nil && !refusesOlder(err) {
 		t.Fatal(err)
 	}
 	return r, err
@@ -117,17 +117,20 @@ func drawnFilters() []drawnFilter {
 
 // drawnSource is a server, with its data on each day so far.
 type drawnSource struct {
-	days []keyspace
-	open func(day int) string // returns the argument for the data of a day
-	live bool                 // it has only today's data
+	days   []keyspace
+	open   func(day int) string // returns the argument for the data of a day
+	live   bool                 // it has only today's data
+	moves  bool                 // each day has another path
+	log    string               // is typed
+	stable int                  // the number of further keys, which never change
 
-	copiedDay int
-	wentBack  bool // an older save was copied after a later one
+	copiedDay int  // of the save that its log stands for
+	wentBack  bool // an older save has got a log of its own
 }
 
 // evolve adds a day. No value is that of another source.
 func (s *drawnSource) evolve(random *rand.Rand, name int) {
-	keys := keyspace{}
+	keys := numbered(fmt.Sprintf("a:%d:stable", name), s.stable)
 	if len(s.days) > 0 {
 		keys = maps.Clone(s.days[len(s.days)-1])
 	}
@@ -158,7 +161,7 @@ type writing struct {
 func TestSequencesOfCopies(t *testing.T) {
 	testkit.Long(t)
 	target, live := startServer(t), startServer(t)
-	for seed := range uint64(4) {
+	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			target.hold(nil)
@@ -179,10 +182,16 @@ type model struct {
 	written map[string]*writing // any other key is the target's own
 }
 
-// drawSources chooses three of the ways in which a source can be known again. All files have one base name.
+// drawSources chooses three of the ways in which a source can be known again. The files share their base names.
 func (m *model) drawSources(live *testServer) {
-	for name, way := range m.random.Perm(5)[:3] {
-		s := &drawnSource{live: way == 0}
+	for name, way := range m.random.Perm(7)[:3] {
+		s := &drawnSource{live: way == 0, moves: way == 2 || way == 3 || way > 4}
+		switch way {
+		case 5: // only its keys identify it
+			s.stable = 60
+		case 6:
+			s.log = "copy-typed.jsonl" // by such a name, other copies find it
+		}
 		s.open = func(day int) string {
 			switch way {
 			case 0:
@@ -194,6 +203,8 @@ func (m *model) drawSources(live *testServer) {
 				return writeDump(m.t, firstDay.AddDate(0, 0, day).Format("backups/2006-01-02/dump.rdb"), s.days[day], day, "")
 			case 3:
 				return writeDump(m.t, fmt.Sprintf("night-%d/dump.rdb", day), s.days[day], day, strings.Repeat("a", 40))
+			case 5, 6: // few logs of one base name are compared by their keys
+				return writeDump(m.t, fmt.Sprintf("server-%d/night-%d/save.rdb", name, day), s.days[day], day, "")
 			}
 			return filepath.Dir(writeDump(m.t, "data/dump.rdb", s.days[day], day, "")) // as a folder
 		}
@@ -206,6 +217,7 @@ func (m *model) drawSources(live *testServer) {
 type drawnCopy struct {
 	source  *drawnSource
 	day     int
+	older   bool // than the save in the log
 	filter  int
 	options keycopy.Options
 	keys    keyspace // those of the source that the filter selects
@@ -218,14 +230,14 @@ func (m *model) drawCopy() *drawnCopy {
 		s.evolve(m.random, name)
 	}
 	c := &drawnCopy{source: s, day: len(s.days) - 1, filter: max(0, m.random.IntN(7)-3)}
-	if !s.live && m.random.IntN(6) == 0 {
+	if !s.live && m.random.IntN(4) == 0 {
 		c.day = m.random.IntN(len(s.days))
 	}
-	s.wentBack = s.wentBack || c.day < s.copiedDay
-	s.copiedDay = c.day
+	c.older = c.day < s.copiedDay
 	filter := drawnFilters()[c.filter]
 	c.options = filter.options
 	c.options.OnConflict = []keycopy.Conflict{keycopy.Fail, keycopy.Skip, keycopy.Skip, keycopy.Replace}[m.random.IntN(4)]
+	c.options.Log = s.log
 	c.options.Snapshot = m.t.TempDir()
 	c.keys = maps.Clone(s.days[c.day])
 	maps.DeleteFunc(c.keys, func(key, _ string) bool { return !filter.selects(key) })
@@ -243,11 +255,20 @@ func (m *model) step() {
 	argument, before := c.source.open(c.day), m.target.keys()
 	t.Logf("copy %s of day %d with filter %d and %s", argument, c.day, c.filter, c.options.OnConflict)
 
+	logs := logSizes(t)
 	dry := c.options
 	dry.DryRun = true
 	planned, _ := m.target.copyFrom(t, argument, dry)
 	r, err := m.target.copyFrom(t, argument, c.options)
 	after := m.target.keys()
+	m.checkRefusal(c, before, err)
+	if r == nil {
+		if !maps.Equal(before, after) || !maps.Equal(logs, logSizes(t)) {
+			t.Errorf("the target or a log has changed before the refusal: %v", err)
+		}
+		return
+	}
+	c.advance()
 	if err != nil {
 		t.Log(err)
 	} else if planned.Keys != r.Keys || planned.Replaced != r.Replaced || planned.Updated != r.Updated || planned.Deleted != r.Deleted {
@@ -264,15 +285,40 @@ func (m *model) step() {
 	}
 }
 
-// updates reports whether a copy is of the source that has written a key, in no older state.
+// checkRefusal checks that an older save is refused if it meets a key, and that no harmless copy is.
+func (m *model) checkRefusal(c *drawnCopy, before keyspace, err error) {
+	meets := slices.ContainsFunc(slices.Collect(maps.Keys(c.keys)), func(key string) bool { return before[key] != "" })
+	may := meets && c.options.OnConflict == keycopy.Fail
+	must := may && c.older && !c.source.wentBack
+	if refused := refusesOlder(err); (refused && !may) || (must && !refused) {
+		m.t.Errorf("the error is %v, but a refusal is allowed: %t, and required: %t", err, may, must)
+	}
+}
+
+// onlyAdds reports whether a copy must leave alone what its log lists.
+func (c *drawnCopy) onlyAdds() bool {
+	return c.older && c.source.log != "" && c.options.OnConflict != keycopy.Replace
+}
+
+// advance records that a copy was not refused.
+func (c *drawnCopy) advance() {
+	s := c.source
+	s.wentBack = s.wentBack || (c.older && s.log == "")
+	if !c.onlyAdds() {
+		s.copiedDay = c.day
+	}
+}
+
+// updates reports whether a copy is of the source that has written a key: in no older state, or in one to which the user rolls back.
 func (m *model) updates(c *drawnCopy, key string) bool {
 	w := m.written[key]
-	return w != nil && w.source == c.source && w.day <= c.day
+	return w != nil && w.source == c.source && (w.day <= c.day || c.source.log != "") && !c.onlyAdds()
 }
 
 // deletes reports whether a copy may delete a key.
 func (m *model) deletes(c *drawnCopy, key string) bool {
-	return m.updates(c, key) && m.written[key].filters[c.filter] && c.source.days[c.day][key] == ""
+	restores := c.source.moves && c.source.log == "" && c.options.OnConflict == keycopy.Skip
+	return !restores && m.updates(c, key) && m.written[key].filters[c.filter] && c.source.days[c.day][key] == ""
 }
 
 // checkLosses checks that a copy was allowed each change to what the target had, and counts them.

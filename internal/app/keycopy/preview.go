@@ -1,0 +1,104 @@
+package keycopy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"slotbench/internal/base/lists"
+	backups "slotbench/internal/keys/inventory"
+	"slotbench/internal/text/shell"
+	"slotbench/targets/admin"
+)
+
+// maxComparedLogs limits the logs whose keys are compared with a backup. Each costs a reading
+// of both, and a loop over the shards of a cluster leaves a log for each.
+const maxComparedLogs = 3
+
+// reconsider returns the log of a backup that only its keys identify, as through a pipe, or
+// else the chosen one. It refuses an older save before that gets a log of its own.
+func (c *copying) reconsider(ctx context.Context, from Source, now *LogLine, logs []foundLog, chosen foundLog) (foundLog, error) {
+	logs = slices.SortedFunc(slices.Values(logs), func(a, b foundLog) int { return b.modified.Compare(a.modified) })
+	candidates := slices.DeleteFunc(slices.Clone(logs), func(l foundLog) bool { return !l.mayBeOf(now, chosen.begin) })
+	best := 0
+	for _, l := range candidates[:min(len(candidates), maxComparedLogs)] {
+		same, logged, err := c.countUnchanged(ctx, from, &l)
+		if err != nil {
+			return chosen, err
+		}
+		if 2*same > logged && same > best { // an attempt that ended with a conflict leaves a log with few keys
+			chosen, best = l, same
+		}
+	}
+	for _, l := range logs {
+		r := now.relationTo(l.begin)
+		if chosen.begin == nil && r.Older && (r.Proof != backups.NoProof || overlap(now.Source, l.begin.Source)) {
+			return chosen, c.refuseOlder(ctx, from, l.begin, l.path)
+		}
+	}
+	return chosen, nil
+}
+
+// mayBeOf reports whether only the keys can tell if a run continues a log. rival is the latest
+// run of the log that it would continue otherwise, or nil.
+func (l *foundLog) mayBeOf(now, rival *LogLine) bool {
+	last := l.begin
+	if now.Backup == nil || last.Backup == nil || last.Named || !overlap(now.Source, last.Source) ||
+		now.relationTo(last).Proof != backups.NoProof || !now.Backup.MayFollow(last.Backup) {
+		return false
+	}
+	// A stale file in a weekly rotation may have begun a log, which must not keep that weekday for good.
+	hadPath := slices.ContainsFunc(l.runs, func(run *LogLine) bool { return run.Backup != nil && run.Backup.SharesPath(now.Backup) })
+	return rival == nil || (hadPath && rival.relationTo(last).Older)
+}
+
+// countUnchanged returns how many of the keys in a log a backup has unchanged, whatever the filters.
+func (c *copying) countUnchanged(ctx context.Context, from Source, l *foundLog) (_, logged int, err error) {
+	var same atomic.Int64
+	err = l.read(c.owned, func(_ *journal, keys *owned) error {
+		logged = len(keys.earlier)
+		return c.preview(ctx, from, Options{}, func(items []item) error {
+			for _, i := range items {
+				if !keys.isLeft(i.key) {
+					continue
+				}
+				v := i.version()
+				s := targetValue{sums: [2]uint64{v.sum}, value: v.value, expireMillis: v.expireMillis, nowMillis: time.Now().UnixMilli()}
+				if authorOf(&s, keys.history.of(keys.hash(i.key)), false) == byCopy {
+					same.Add(1)
+				}
+			}
+			return nil
+		})
+	})
+	return int(same.Load()), logged, err
+}
+
+// refuseOlder returns the error for a save that is older than the newest in a log. There is none
+// if the user has decided about conflicts, or if the target has none of its keys, as after FLUSHALL.
+func (c *copying) refuseOlder(ctx context.Context, from Source, newest *LogLine, log string) error {
+	if c.OnConflict.resolves() {
+		return nil
+	}
+	return c.warnIfDry(c.preview(ctx, from, Options{Names: c.Names, Kinds: c.Kinds, Slots: c.Slots}, func(items []item) error {
+		there, err := c.to.askEach(ctx, wordExists, lists.Map(items, func(i item) []byte { return i.key }))
+		if at := slices.Index(there, 1); err == nil && at >= 0 {
+			return fmt.Errorf("this save is older than the one that was copied from %s, and the target already has the key %.200q: "+
+				"nothing was copied. --on-conflict skip adds only the missing keys. If both are saves of one server, "+
+				"--log %s --on-conflict replace rolls the target back", newest.sourceName(), items[at].key, shell.Word(log))
+		}
+		return err
+	}))
+}
+
+// preview reads a backup at full speed, before anything is logged or written. Several goroutines call each.
+func (c *copying) preview(ctx context.Context, from Source, filters Options, each func([]item) error) error {
+	p := c.forReading()
+	p.Options = filters
+	p.pace = new(admin.Pace)
+	return p.pass(ctx, from, func(ctx context.Context, node int) error {
+		return p.serve(ctx, node, func(_ *link, b *batch) error { return each(b.items) })
+	})
+}
