@@ -55,14 +55,16 @@ and Valkey. SOURCE may also be a folder or an archive with the backup of a
 cluster or a snapshot of Dragonfly, each file of such a backup, or - for
 standard input.
 
-copy changes nothing on the source. On the target it overwrites nothing unless
+copy changes nothing on the source. It overwrites the target's own keys only if
 you ask for it: by default it stops at the first key that already exists.
 
 After an interruption, start the same command again in the same folder: copy
 learns from its log what it has written, and ends with the same result as a copy
 that was not interrupted. Started after a complete copy, it brings the target up
-to date. Only the same servers, or a backup of them that is not older, update
-copied keys, and only a copy with the same filters deletes them.
+to date: it overwrites copied keys that have changed, and deletes those that the
+source no longer has. Only the same servers, or a backup of them that is not
+older, update copied keys, and only a copy with the same filters deletes them.
+With --on-conflict skip, a backup at another path deletes nothing without --log.
 
 With --follow, copy then keeps copying the changes on the source until Ctrl-C.
 With --switch, it ends at a moment when clients may switch to the target: the
