@@ -28,7 +28,7 @@ func WatchRoom(ctx context.Context, before []targets.NodeStats, stats func(conte
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		first := slices.Clone(before)
-		last := slices.Clone(before)
+		last := make([]targets.NodeStats, len(before)) // before may be too old to show the speed of growth
 		for ; ctx.Err() == nil; _ = await.Pause(ctx, room.ReadEvery) {
 			now, err := stats(ctx) // other checks report nodes that do not answer
 			if nodes.IsErrorReply(err) && strings.Contains(err.Error(), "NOPERM") {
@@ -45,6 +45,8 @@ func WatchRoom(ctx context.Context, before []targets.NodeStats, stats func(conte
 				}
 				if first[i].Addr == "" {
 					first[i] = node
+				}
+				if last[i].Addr == "" {
 					last[i] = node
 				}
 				if why := crowding(first[i], last[i], node); why != "" {

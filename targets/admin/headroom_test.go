@@ -45,6 +45,7 @@ func TestWatchRoom(t *testing.T) {
 		want        string
 	}{
 		"room":                          {stats{roomy}, stats{roomy}, ""},
+		"half filled before the watch":  {stats{roomy}, stats{{Addr: "a:1", LimitBytes: 100, UsedBytes: 50}}, ""},
 		"no answer":                     {stats{roomy}, stats{{}}, ""},
 		"never reported":                {stats{mute}, stats{mute}, ""},
 		"never reported, evicts":        {stats{mute}, stats{evicting}, "evicted 3 keys"},

@@ -76,6 +76,9 @@ func (m *Memory) crowding(before, last, now targets.NodeStats) string {
 	if i >= 0 && i < len(m.worst) && now.UsedBytes >= 0 && float64(now.UsedBytes-before.UsedBytes) <= m.worst[i].total() {
 		return cmp.Or(room.Evicted(before, now), room.Exhausted(last, now))
 	}
+	if i >= 0 && i < len(m.planned) { // a preload ends where it was planned to, however fast it is
+		last.UsedBytes = max(last.UsedBytes, before.UsedBytes+int64(m.planned[i].preload))
+	}
 	return room.Crowding(before, last, now)
 }
 
