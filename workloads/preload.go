@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"fmt"
+	"time"
 
 	"slotbench/internal/load/request"
 )
@@ -107,6 +108,8 @@ type preload struct {
 	elements      int64   // of the current key
 	chunkElements int64   // in each of its requests
 	ratePerSec    float64 // of the load that follows; 0: unknown
+	pacePerSec    float64 // of the whole preload; 0: unknown
+	begun         int64   // number of this part's keys so far
 }
 
 func (w *Workload) newPreload(stage *program, part, parts int) *preload {
@@ -114,6 +117,9 @@ func (w *Workload) newPreload(stage *program, part, parts int) *preload {
 	s.stream = request.PreloadStream
 	return &preload{w: w, stream: s, kind: stage.stage.unit, next: int64(part), step: int64(parts), end: stage.stage.units}
 }
+
+// SetPace implements request.Paced.
+func (p *preload) SetPace(perSec float64) { p.pacePerSec = perSec }
 
 // Next makes the next request. It returns false at the end of the part.
 func (p *preload) Next(r *request.Request) bool {
@@ -187,6 +193,7 @@ func (p *preload) beginUnit() {
 		s.values = s.seq
 	case familyKeyUnit:
 		f := p.family
+		p.begun++
 		s.random.reset(stage.seed, forPreload, uint64(p.unit))
 		s.drawnKey.set(f, p.unit-f.first)
 		if f.tags != nil {
@@ -214,6 +221,11 @@ func (p *preload) beginUnit() {
 func (p *preload) drawLife(f *family) {
 	s := p.stream
 	if life := p.w.preloadedLife(f, s.drawnKey.n, p.ratePerSec); life != forever {
+		if p.pacePerSec > 0 && life > time.Millisecond && f.lives.simulated(p.ratePerSec) {
+			// That state must hold when the preload ends, since nothing renews a key until then.
+			keysLeft := max(0, p.w.Preloaded()-p.begun*p.step)
+			life += time.Duration(float64(keysLeft) / p.pacePerSec * float64(time.Second))
+		}
 		p.pick = &f.preload.expiring
 		s.chunk.lifeMillis = uint64(max(1, life.Milliseconds()))
 	}

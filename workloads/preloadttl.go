@@ -259,7 +259,8 @@ func (w *Workload) KeysAtStart(ratePerSec float64) int64 {
 }
 
 // KeysExpiring estimates how many of [Workload.KeysAtStart] expire, unless they are written again,
-// during a preload of the given length and the wait that follows it.
+// during a preload of the given length and the wait that follows it. loadgen lets the keys
+// of a steady state outlast its preload, so for those only the wait counts.
 func (w *Workload) KeysExpiring(ratePerSec float64, preload, wait time.Duration) (keys int64) {
 	const samples = 100_000 // of each family
 	var before int64        // the keys that the preload writes before those of a family
@@ -267,7 +268,10 @@ func (w *Workload) KeysExpiring(ratePerSec float64, preload, wait time.Duration)
 		f := &w.families[i]
 		step := f.keys/samples + 1
 		for n := int64(0); n < f.keys && f.lives != nil; n += step {
-			age := wait + time.Duration(float64(preload)*(1-float64(before+n)/float64(w.Preloaded())))
+			age := wait
+			if !f.lives.simulated(ratePerSec) {
+				age += time.Duration(float64(preload) * (1 - float64(before+n)/float64(w.Preloaded())))
+			}
 			if life := w.preloadedLife(f, n, ratePerSec); time.Millisecond < life && life <= age {
 				keys += min(step, f.keys-n)
 			}

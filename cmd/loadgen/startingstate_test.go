@@ -66,7 +66,11 @@ func TestAFullCacheIsMeasuredWarm(t *testing.T) {
 		if err != nil || strings.Contains(strings.Join(strings.Fields(plan), " "), "cache warm-up unlimited 60,000") != warms {
 			t.Errorf("--warmup %s: %v\n%s", warmup, err, plan)
 		}
-		got := *recordOfLine(t, "%s", line).Totals.HitRatio
+		rec := recordOfLine(t, "%s", line)
+		if slices.Contains(rec.Notices.Codes(), "cache_cold") {
+			t.Errorf("--warmup %s: notices %v", warmup, rec.Notices.Codes())
+		}
+		got := *rec.Totals.HitRatio
 		lasting := lastingHitRatio(int(clientOf(t, addr).DBSize(t.Context()).Val()))
 		if (math.Abs(got-lasting) < 0.04) != warms {
 			t.Errorf("--warmup %s: hit ratio %.3f, under a lasting load %.3f", warmup, got, lasting)
@@ -82,6 +86,15 @@ func TestACacheOfOthersIsNeitherWarmedNorReset(t *testing.T) {
 	codes := recordOfLine(t, "redis://%s %s --ttl 1h -n 500 --warmup 1ms --allow-data --allow-eviction", addr, cacheLoad).Notices.Codes()
 	if !slices.Contains(codes, "cache_cold") || !slices.Contains(codes, "keys_not_reset") {
 		t.Errorf("notices: %v", codes)
+	}
+}
+
+func TestACacheOfHashesFailsNoGateWhileCold(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	rec := recordOfLine(t, "redis://%s -w ycsb-b --keys 10k -c 4 --rate 1000 -n 300 --warmup 1ms --gate hits>99%% --cannot-tell-exit 0", startCache(t))
+	if !slices.Contains(rec.Notices.Codes(), "cache_cold") {
+		t.Errorf("notices: %v", rec.Notices.Codes())
 	}
 }
 

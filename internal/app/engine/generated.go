@@ -159,9 +159,8 @@ func (g *generated) fillFidelity(m *measurement) {
 	if g.sample != nil {
 		g.rec.Certificate = g.metrics.Fidelity(&m.Measurement, g.sample)
 	}
-	if g.coldCache && g.rec.Totals.Misses > 0 {
-		g.rec.Notify(cacheCold.New("the hit ratio is that of a cold cache: the preload caused evictions, " +
-			"and warming the cache would evict more keys of others; use an empty server, or fewer --keys"))
+	if g.coldCache != "" && g.rec.Totals.Misses > 0 {
+		g.rec.Notify(cacheCold.New("the hit ratio is that of a cold cache: the preload caused evictions, and " + g.coldCache))
 	}
 }
 

@@ -83,7 +83,8 @@ func (g *generated) writeKeys(ctx context.Context) (*results.Phase, error) {
 		return g.preloadStages(ctx)
 	}
 	parts := streamspec.Spec{Preload: true, Streams: g.preloaders(), Rate: g.statement.PreloadPerSec(), Arrival: workloads.Constant}
-	parts.SteadyRate = g.steadyRate()
+	g.preloadedRate = g.steadyRate()
+	parts.SteadyRate = g.preloadedRate
 	if g.ledger != nil { // it makes these writes again instead of storing them
 		g.ledger.Preloaded(func() request.Source { return g.workload.PreloadFor(parts.SteadyRate, 0, 1) })
 	}

@@ -51,20 +51,21 @@ type engine struct {
 	isSession bool                    // the caller chooses the loads
 	memoryLow context.CancelCauseFunc // ends the current phases; see untilMemoryLow
 
-	lighter     clients.Step  // a closed loop with fewer connections than the run; zero if there was none
-	saturated   bool          // a search has shown that more connections gain nothing
-	inFlight    int           // requests of the preload and the clean-up that hide the network
-	roundTrip   time.Duration // the fastest reply in the search for the peak
-	coldCache   bool          // the preload caused evictions beside keys of others
-	quotaUsedUp bool          // by the load generator, in the last phase that watchQuotas saw
-	driver      request.Driver
-	coordinator *distributed.Coordinator // nil: this process sends the load
-	streamMaker *streamspec.Maker
-	usedKeys    int64 // number of keys that the measured requests used
-	sent        int64 // number of requests since the last preload
-	sets        int   // number of sets of streams that were made; see streamspec.Spec.Set
-	dealtSet    int   // the set of all loads, if streamspec.Continues; 0: the next load begins one
-	usedStreams int   // see newStreams
+	lighter       clients.Step  // a closed loop with fewer connections than the run; zero if there was none
+	saturated     bool          // a search has shown that more connections gain nothing
+	inFlight      int           // requests of the preload and the clean-up that hide the network
+	roundTrip     time.Duration // the fastest reply in the search for the peak
+	coldCache     string        // why a cache that has evicted keys of the preload is not warm, or ""
+	quotaUsedUp   bool          // by the load generator, in the last phase that watchQuotas saw
+	driver        request.Driver
+	coordinator   *distributed.Coordinator // nil: this process sends the load
+	streamMaker   *streamspec.Maker
+	usedKeys      int64   // number of keys that the measured requests used
+	sent          int64   // number of requests since the last preload
+	sets          int     // number of sets of streams that were made; see streamspec.Spec.Set
+	dealtSet      int     // the set of all loads, if streamspec.Continues; 0: the next load begins one
+	preloadedRate float64 // the steadyRate of the last preload
+	usedStreams   int     // see newStreams
 
 	ledger       *consistency.Ledger
 	ledgerOrigin int64            // the start of the measurement in the ledger's time

@@ -123,17 +123,18 @@ func (s *Session) Peak(ctx context.Context, length time.Duration) (*results.Phas
 func (s *Session) FastestReply() time.Duration { return s.e.roundTrip }
 
 // Reset prepares the keys for a trial at a rate. It waits until the loads have sent as many requests
-// as there are keys, so that a large keyspace is not written again for a small change.
+// as there are keys, so that a large keyspace is not written again for a small change, unless the rate
+// decides how many of them are alive.
 func (s *Session) Reset(ctx context.Context, rate float64) error {
 	e := s.e
-	if e.sent < e.workload.Keys() {
+	e.shape.rate = rate
+	if e.sent < e.workload.Keys() && !e.rateChangesKeys() {
 		return nil
 	}
 	ctx, end := e.untilMemoryLow(ctx)
 	defer end()
 	defer func(drain time.Duration) { e.shape.drain = drain }(e.shape.drain)
 	s.AwaitReplies(DefaultDrain) // the last trial may have overloaded the target
-	e.shape.rate = rate
 	err := e.traffic.reset(ctx)
 	return cmp.Or(s.ended(ctx, false, ""), err)
 }

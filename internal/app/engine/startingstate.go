@@ -7,6 +7,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"slotbench/internal/app/engine/progress"
@@ -55,6 +56,13 @@ func (g *generated) reset(ctx context.Context) error {
 	return g.listen(ctx)
 }
 
+// rateChangesKeys reports whether a preload for the present rate would leave a tenth more or fewer
+// keys than the last one. The last steps of a search for the capacity are smaller than that.
+func (e *engine) rateChangesKeys() bool {
+	was, now := e.workload.KeysAtStart(e.preloadedRate), e.workload.KeysAtStart(e.steadyRate())
+	return 10*min(was, now) < 9*max(was, now)
+}
+
 // empty removes the run's keys, and then forgets that they were written.
 func (g *generated) empty(ctx context.Context) (err error) {
 	if g.target.Attached() {
@@ -85,10 +93,13 @@ func (g *generated) empty(ctx context.Context) (err error) {
 // warmCache sends the load with fills, if the preload has caused evictions since some statistics
 // were read. The cache would otherwise hold the keys that came last, not those that are wanted.
 func (g *generated) warmCache(ctx context.Context, before []targets.NodeStats) error {
+	g.coldCache = ""
 	if !g.evictedSince(ctx, before) {
 		return nil
 	}
-	g.coldCache = g.statement.Shared
+	if g.statement.Shared {
+		g.coldCache = "warming the cache would evict more keys of others; use an empty server, or fewer --keys"
+	}
 	requests := g.statement.CacheWarmupRequests()
 	if requests == 0 {
 		return nil
@@ -100,6 +111,10 @@ func (g *generated) warmCache(ctx context.Context, before []targets.NodeStats) e
 	load.Fills = true
 	load.Refill = g.refill()
 	_, err := g.unmeasured(ctx, progress.WarmingCache, requests, load)
+	unfilled := func(op workloads.Operation) bool { return !op.Write && op.Weight > 0 && op.Command != "GET" }
+	if w := g.workload; w.HasCommands() || w.Spec().Checked || slices.ContainsFunc(w.Ops(), unfilled) {
+		g.coldCache = "only the load's own writes bring these keys back; a longer --warmup sends more of them"
+	}
 	return err
 }
 

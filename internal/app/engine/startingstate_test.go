@@ -196,3 +196,25 @@ func TestTrialsDrawNewKeys(t *testing.T) {
 		})
 	}
 }
+
+// With a TTL of 1 s, a rate leaves about 1 - exp(-rate/keys) of the keys alive.
+func TestTrialsResetIfTheRateDecidesWhichKeysLive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		plan, driver := planOf(t, fake.NewCluster(1, true), workloads.Mix{Command: "SET", TTL: "1s"}, func(_ *Plan, s *workloads.Spec) { s.Keys = 1000 })
+		s, err := Open(t.Context(), *plan, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close(t.Context())
+		for _, step := range []struct {
+			rate   float64
+			resets bool
+		}{{5000, false}, {300, true}, {315, false}, {400, true}} {
+			preloaded := false
+			driver.Begins = func(request.Load) { preloaded = true }
+			if err := s.Reset(t.Context(), step.rate); err != nil || preloaded != step.resets {
+				t.Errorf("at %v ops/s: reset %t, error %v", step.rate, preloaded, err)
+			}
+		}
+	})
+}

@@ -219,6 +219,12 @@ func SeekRequest(source Source, n int64) {
 	}
 }
 
+// Paced is a Source whose requests depend on the rate at which they are sent.
+type Paced interface {
+	// SetPace gives the rate of all streams together, before the first request. 0 means unknown.
+	SetPace(perSec float64)
+}
+
 // Tally holds the driver's statistics for a phase, beyond those in the
 // outcomes.
 type Tally struct {

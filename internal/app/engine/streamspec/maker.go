@@ -69,7 +69,9 @@ func (m *Maker) source(r *Spec, i int) request.Source {
 		return m.workload.Stage(r.Stage, i, r.Streams)
 	}
 	if r.Preload {
-		return m.workload.PreloadFor(r.SteadyRate, i, r.Streams)
+		source := m.workload.PreloadFor(r.SteadyRate, i, r.Streams)
+		source.(request.Paced).SetPace(r.Rate)
+		return source
 	}
 	i += r.First
 	if m.workload.DealsOut() {
