@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/slot"
 )
 
@@ -45,6 +46,23 @@ func TestRequestCountsOnce(t *testing.T) {
 		if want := fmt.Sprint(test.a, test.b, test.a+test.b, test.a+test.b, test.keyOps, test.keyOps, test.keyOps); got != want {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
+	}
+}
+
+func TestTransactionOutlivesItsBlockAndFreesItsRoom(t *testing.T) {
+	d := &divider{queued: map[string][]operation{}}
+	send := func(client, command string, ops ...operation) []operation {
+		return d.add(loggedCommand{client: []byte(client), spec: keyspec.Of(command)}, ops)
+	}
+	block := []byte("abc")
+	send("c:1", "MULTI")
+	send("c:2", "MULTI")
+	send("c:1", "MGET", operation{key: block[:1], times: 1}, operation{key: block[1:2], times: 1})
+	send("c:2", "GET", operation{key: block[2:], times: 1})
+	copy(block, "xyz") // the reader reuses its buffer
+	keys := lists.Map(send("c:1", "EXEC"), func(op operation) string { return string(op.key) })
+	if got := strings.Join(keys, " "); got != "a b" || d.queuedOps != 1 {
+		t.Errorf("got the keys %q with %d operations still queued, want a and b with 1", got, d.queuedOps)
 	}
 }
 
