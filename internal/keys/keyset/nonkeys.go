@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+
+	"slotbench/internal/redis/rdb"
 )
 
 // nonKeyPattern describes lines that look like keys, but contain something besides the
@@ -99,6 +102,9 @@ func checkLines(head []byte) (remark string, err error) {
 			return "", notKeys(fmt.Sprintf("a table with %d columns, as in %s, without a header that says which column is the key: name the columns in a first line, such as key%[3]cbytes", n+1, snippet(first), rareSeparators[i]))
 		}
 	}
+	if hasTypeColumn(head) {
+		return "", notKeys(fmt.Sprintf("a table with blanks between its columns, as in %s, without a header: name the columns in a first line, such as key type bytes ttl", snippet(first)))
+	}
 	name, _, isKey := columnMeaning(string(first))
 	switch {
 	case numbers > 0 && numbers == evenNumbers && numbers == lines/2:
@@ -107,6 +113,29 @@ func checkLines(head []byte) (remark string, err error) {
 		return fmt.Sprintf("the first line, %s, counts as a key: remove it if it is a header or SCAN's cursor", snippet(first)), nil
 	}
 	return "", nil
+}
+
+// hasTypeColumn reports whether the same one of several words names a type in every line. It counts
+// from the end, since a key may contain blanks.
+func hasTypeColumn(head []byte) bool {
+	columns, lines := ^uint64(0), 0 // a bit for each column that has had only types
+	for line := range bytes.Lines(head) {
+		words := strings.Fields(string(line))
+		if len(words) == 0 || slices.Contains(words, "none") { // the type of a key that has expired since SCAN
+			continue
+		}
+		types := uint64(0)
+		for i, word := range words {
+			if parseKind([]byte(word)) != rdb.None {
+				types |= 1 << (len(words) - 1 - i)
+			}
+		}
+		if columns &= types; columns == 0 || len(words) == 1 {
+			return false
+		}
+		lines++
+	}
+	return lines > 1
 }
 
 // rareSeparators holds characters that are rare in keys. If one of them occurs

@@ -304,6 +304,24 @@ func TestForeignTexts(t *testing.T) {
 	}
 }
 
+func TestColumnsBetweenBlanks(t *testing.T) {
+	const rows = "user:1 string 70 -1\nuser:2  hash 9000 3600\n"
+	for text, refused := range map[string]bool{
+		rows: true,
+		rows + "gone none  -2\n\nmy key zset 80 -1\n": true,
+		rows + "user:3\n":                   false,
+		"wish list of ann\nthe tea set b\n": false,
+		"list\nhash\n":                      false,
+	} {
+		if _, err := recognise(Auto, []byte(text)); (err != nil) != refused || (refused && !strings.Contains(err.Error(), "key type bytes ttl")) {
+			t.Errorf("%q: got %v, want a refusal: %t", text, err, refused)
+		}
+	}
+	if s := readString(t, "key type bytes ttl\n"+rows, Options{}); s.Keys != 2 || s.Bytes != 9070 {
+		t.Errorf("with the suggested header: %d keys of %d bytes, want 2 of 9070", s.Keys, s.Bytes)
+	}
+}
+
 // TestLongForeignTexts has more lines than the format is recognised from, and cuts them at different places.
 func TestLongForeignTexts(t *testing.T) {
 	const trailer = "0a00c1d2e3f405162738"
