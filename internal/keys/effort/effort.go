@@ -69,15 +69,20 @@ func costliestFirst(a, b Command) int {
 	return cmp.Or(cmp.Compare(b.Micros, a.Micros), cmp.Compare(a.Name, b.Name))
 }
 
-// commands returns the counters in a reply to INFO by the name of their command.
+// commands returns the counters in a reply to INFO by the name of their command. It leaves
+// out those whose time may be waiting, which is no work.
 func commands(fields serverinfo.Info) map[string]Command {
 	all := map[string]Command{}
+	timesWaiting := fields.Traits().TimesWaiting
 	for field := range fields {
 		name, found := strings.CutPrefix(field, "cmdstat_")
 		if !found {
 			continue
 		}
 		c := Command{Name: strings.ToUpper(strings.ReplaceAll(name, "|", " "))}
+		if timesWaiting && keyspec.Of(c.Name).Is(keyspec.Waits|keyspec.WaitsIfAsked) {
+			continue
+		}
 		counters := fields.Subfields(field) // a number that cannot be read counts as 0
 		c.Calls, _ = strconv.ParseUint(counters["calls"], 10, 64)
 		c.Micros, _ = strconv.ParseUint(counters["usec"], 10, 64)

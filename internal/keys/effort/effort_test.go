@@ -69,3 +69,12 @@ func FuzzBetween(f *testing.F) {
 		}
 	})
 }
+
+func TestWaitingIsNoWork(t *testing.T) {
+	for server, want := range map[string]float64{"redis_version:7.4.0\r\n": 0.875, "redis_version:7.4.0\r\ndragonfly_version:df-v1.30.0\r\n": 0.125} {
+		after := server + stat("get", 900, 125_000) + stat("brpop", 4, 500_000) + stat("xreadgroup", 2, 250_000)
+		if n := Between("a", server, after, time.Second, nil); n.Busy() != want {
+			t.Errorf("%q: busy for %v of the time in %v, want %v", server, n.Busy(), n.Commands, want)
+		}
+	}
+}

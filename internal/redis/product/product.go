@@ -84,6 +84,7 @@ type Product struct {
 	// true ones, depending on its build and processor.
 	ScalesTimes   bool
 	StaleTime     bool // in a pipeline, TIME gives the millisecond at which the pipeline began
+	TimesWaiting  bool // the time of a blocking command in commandstats includes its waiting
 	TimesScripts  bool // only SCRIPT LATENCY has a script's whole time; elsewhere it counts from its last redis.call
 	NoSubcommands bool // its ACL rules and commandstats have CLIENT, but no CLIENT|PAUSE
 	OwnSettings   bool // it has no latency monitor, append-only file, lazyfree or maxmemory-policy, and never forks
@@ -130,7 +131,7 @@ var All = []Product{
 		Name: "dragonfly", Title: "Dragonfly", Probe: []any{"DFLYCLUSTER", "SLOT-MIGRATION-STATUS"},
 		ListsEmptyDatabases: true, UnpaddedMicroseconds: true, LagInEntries: true,
 		CacheMode: true, Unmodelled: true, MaxTTL: (1<<28 - 1) * time.Second, KeyOverheadBytes: 36, KeysByThread: true,
-		ScalesTimes: true, StaleTime: true, TimesScripts: true, NoSubcommands: true, OwnSettings: true,
+		ScalesTimes: true, StaleTime: true, TimesWaiting: true, TimesScripts: true, NoSubcommands: true, OwnSettings: true,
 		DflyCluster: true,
 	},
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true},
