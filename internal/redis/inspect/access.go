@@ -71,6 +71,24 @@ func checkFront(ctx context.Context, options redisclient.Options, t *slot.Topolo
 	return *wrong
 }
 
+// checkReachable returns an error unless an address soon accepts a connection. Behind a tunnel,
+// announced addresses swallow every packet, and each question would wait for its own Timeout.
+func checkReachable(ctx context.Context, options redisclient.Options) error {
+	conn, err := options.Dial(ctx, &net.Dialer{Timeout: redisclient.DefaultTimeout}, options.Addr)
+	if err == nil {
+		_ = conn.Close()
+	}
+	if isDialError(err) && ctx.Err() == nil { // a busy server may need longer for its TLS handshake
+		return err
+	}
+	return nil
+}
+
+func isDialError(err error) bool {
+	failed, is := errors.AsType[*net.OpError](err)
+	return is && failed.Op == "dial"
+}
+
 // fault wraps err with the node's address. If the connection has failed, the
 // error also names the flag that may help.
 func (a Access) fault(n *slot.Node, err error) error {
@@ -79,8 +97,7 @@ func (a Access) fault(n *slot.Node, err error) error {
 	}
 	at := a.addressOf(n)
 	err = fmt.Errorf("%s: %w", at, err)
-	var failed *net.OpError
-	if n.ID == "" || !errors.As(err, &failed) || failed.Op != "dial" { // a server outside a cluster is at the address in the URL, so no flag can help
+	if n.ID == "" || !isDialError(err) { // a server outside a cluster is at the address in the URL, so no flag can help
 		return err
 	}
 	return endpoint.Unreached(err, n.Addr(), at)

@@ -14,7 +14,10 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 // TestWrongScheme checks that the error for a URL with the wrong scheme names
@@ -98,6 +101,20 @@ func TestAccess(t *testing.T) {
 	}
 	if open, _, err := (Cluster{url, access}).OpenSlots(context.Background(), topology); err != nil || len(open) > 0 {
 		t.Errorf("OpenSlots returned %v, %v; want no slots and no error", open, err)
+	}
+}
+
+func TestUnreachableNodeIsAskedNothing(t *testing.T) {
+	node := func(id string) slot.Node { return slot.Node{ID: id, Host: "127.0.0.1", Port: testkit.Port(t)} }
+	owners := slot.Even(slot.DefaultCount, []slot.Node{node("of the URL"), node("unreachable")})
+	owners.Nodes = append(owners.Nodes, node("without slots"))
+	var asked [3]bool
+	err := Cluster{URL: "redis://" + owners.Nodes[0].Addr()}.EachNode(t.Context(), owners, func(i int, _ redisclient.Options) error {
+		asked[i] = true
+		return nil
+	})
+	if asked != [3]bool{true, false, true} || err == nil || !strings.Contains(err.Error(), "--map "+owners.Nodes[1].Addr()) {
+		t.Errorf("asked %v and got %v, want --map for the second node", asked, err)
 	}
 }
 

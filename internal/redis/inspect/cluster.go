@@ -182,6 +182,12 @@ func (c Cluster) EachNode(ctx context.Context, t *slot.Topology, call func(node 
 		if len(shards) < 2 {
 			own.Node = expected.Expect(node.Addr(), own.Addr)
 		}
+		onlyAnnounced := own.Addr != options.Addr && slices.Contains(node.Names(), own.Addr)
+		if onlyAnnounced && t.Slots(i) > 0 {
+			if err := checkReachable(ctx, own); err != nil {
+				return c.fault(&node, err)
+			}
+		}
 		err := checkFront(ctx, own, t, shards)
 		if err == nil {
 			err = call(i, own)
