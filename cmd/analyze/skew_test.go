@@ -31,7 +31,7 @@ func TestEqualTagsAreListedButNotBlamed(t *testing.T) {
 	}
 	file := writeKeys(t, all)
 	expect(t, []string{"keys", file, "--nodes", "3", "--by", "keys", "--details"}, "too few to fall evenly", "!the hash tag {", "!The hash tag {")
-	if a := keysReport(t, "", file, "--nodes", "3").Attribution[0]; a.Cause != "chance" || len(a.Tags) != 4 {
+	if a := keysReport(t, "", file, "--nodes", "3").Attribution[0]; a.Cause != "too few hash tags" || len(a.Tags) != 4 {
 		t.Errorf("the cause is %q, with the tags %v", a.Cause, a.Tags)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"slotbench/internal/app/analyze/patterns"
 	"slotbench/internal/app/analyze/report"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -101,9 +100,8 @@ func (r *Report) adviseTag(by keyset.Measure) bool {
 	if a == nil || r.supposed {
 		return false
 	}
-	excess, gain := a.MaxOverMean-1, a.MaxOverMean-a.withoutTags
-	largest := lists.SumOf(a.Tags, func(tag contributor) float64 { return tag.Mean })
-	if a.kind == "" && min(excess, largest) > tagShare && 2*gain >= excess { // no tag is to blame, but smaller ones would help
+	if a.Cause == fewTags {
+		gain := a.MaxOverMean - a.withoutTags
 		r.suggest(hashTags, gain/float64(len(r.Nodes)), "Hash tags with up to %s of the %s each are too few to fall evenly on %s. "+
 			"Without them, the slot skew would be %s, not %s.", human.Percent(report.Share(a.Tags[0].Load, by.Of(r.Keys, r.Bytes, r.Ops))),
 			a.By, human.Counted(len(r.Nodes), "node"), human.Ratio(a.withoutTags), human.Ratio(a.MaxOverMean))

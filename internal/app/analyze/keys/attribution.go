@@ -20,7 +20,7 @@ type attributionReport struct {
 	By string `json:"by"`
 	// Cause names what explains at least half of the excess, or says that nothing does.
 	Cause string `json:"cause"`
-	// Largest is set if the node is fuller than by chance, and Cause names nothing.
+	// Largest is set if Cause is neither chance nor a certain key, tag or share of the slots.
 	Largest *largestUnit `json:"largest,omitempty"`
 	rebalance.Attribution
 	// Keys, Tags and Templates list the contributors whose load on this

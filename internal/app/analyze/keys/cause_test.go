@@ -252,11 +252,11 @@ func TestCauses(t *testing.T) {
 		"each explains a third":   {mixed, "no single cause"},
 		"a node without slots":    {joined, "it owns more slots"},
 		"five equal tags of nine": {newMadeKeys(1, 3).addGroups("{t%d}", 0, 5, 200).addGroups("{t%d}", 1, 2, 200).addGroups("{t%d}", 2, 2, 200), "} and others"},
-		"13 equal tags of 30":     {newMadeKeys(1, 3).addGroups("{t%d}", 0, 13, 50).addGroups("{t%d}", 1, 9, 50).addGroups("{t%d}", 2, 8, 50), "chance"},
+		"13 equal tags of 30":     {newMadeKeys(1, 3).addGroups("{t%d}", 0, 13, 50).addGroups("{t%d}", 1, 9, 50).addGroups("{t%d}", 2, 8, 50), fewTags},
 		"half a node among noise": {noisy().addGroups("{big%d}", 0, 1, 150), "}"},
 		"more slots among noise":  {wider, "it owns more slots"},
-		"more slots and chance":   {lopsided, "no single cause"},
-		"a tag within the margin": {newMadeKeys(1, 2).addGroups("{s%d}", 0, 1000, 1).addGroups("{s%d}", 1, 1000, 1).addGroups("{t%d}", 0, 1, 120), "chance"},
+		"more slots and chance":   {lopsided, fewTags},
+		"a tag within the margin": {newMadeKeys(1, 2).addGroups("{s%d}", 0, 1000, 1).addGroups("{s%d}", 1, 1000, 1).addGroups("{t%d}", 0, 1, 120), fewTags},
 	} {
 		if a := c.keys.report(t, keyset.Options{}).attributionBy(keyset.Keys); !strings.HasSuffix(a.Cause, c.want) {
 			t.Errorf("%s: the cause of %.3f is %q, want %s", name, a.MaxOverMean, a.Cause, c.want)
