@@ -214,7 +214,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	flags.IntSliceVar(&o.slots, "slots", []int{int(slot.DefaultCount)},
 		"numbers of slots to report on, powers of two from 1024 to 32768")
 	flags.IntVar(&o.top, "top", 10, "number of key patterns, slots and hash tags to list; without it, csv-slots has every slot")
-	flags.StringVar(&o.by, "by", "keys", "rank slots and hash tags by keys, bytes or ops")
+	flags.StringVar(&o.by, "by", "keys", "rank slots and hash tags by keys, bytes or ops; without it, only CSV and JSON use the default, and tables follow the slot skew")
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.StringVar(&o.prefix, "prefix", "", "show the key patterns below this prefix, such as shop:cart: or 'user:*:'")
 	flags.BoolVar(&o.details, "details", false, "show the whole report, with slots, nodes, hash tags, types and TTLs")

@@ -74,7 +74,7 @@ func (r *Report) picturesSection() human.Section {
 	})}
 }
 
-// barsSection shows the nodes of the first chart, in the media that have no pictures.
+// barsSection shows the nodes of the first chart, on a terminal.
 func (r *Report) barsSection() human.Section {
 	if len(r.Nodes) < 2 || len(r.charts) == 0 {
 		return human.Section{}
@@ -84,7 +84,7 @@ func (r *Report) barsSection() human.Section {
 	if r.Assumed {
 		c.Title = fmt.Sprintf("Balance of %d assumed nodes (--nodes, --topology)", len(r.Nodes))
 	}
-	s := human.Section{Only: human.OnTerminal | human.InMarkdown, Title: c.Title, Charts: []human.Chart{c}}
+	s := human.Section{Only: human.OnTerminal, Title: c.Title, Charts: []human.Chart{c}}
 	if len(r.ByNodes) > 0 || (r.supposed && r.focus == keyset.Bytes && !r.focusOnly) { // the question is another: sizes, or what fills one server
 		s.Role = human.Detail
 	}

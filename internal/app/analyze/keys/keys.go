@@ -17,7 +17,6 @@ import (
 	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
-	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 )
 
@@ -86,9 +85,18 @@ type Report struct {
 	details   bool // show everything
 	kindRows  int  // the largest number of kinds in the table
 
-	largeTags  []contributor   // by the focus, the heaviest first
-	charts     []plot.Slots    // by measure, the focus first
-	otherSlots [][]human.Field // the rows of csv-slots that follow Hottest
+	largeTags  []contributor // by the focus, the heaviest first
+	charts     []plot.Slots  // by measure, the focus first
+	otherSlots []hotSlot     // the rows of csv-slots that follow Hottest
+	shown      ranking
+}
+
+// ranking holds the slots and hash tags that people see. It follows the headline's measure,
+// whereas CSV and JSON follow RankedBy.
+type ranking struct {
+	by, tagsBy keyset.Measure
+	slots      []hotSlot
+	tags       []tagReport
 }
 
 // nodesSkew holds the skew of the nodes by each measure that the inputs contain.
@@ -255,7 +263,7 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 		r.ByNodes = append(r.sizes(), lists.Map(o.MoreNodes, func(nodes int) sizeReport { return sizeOf(s, bySlot, nodes) })...)
 	}
 	r.BySlots = lists.Map(o.SlotCounts, func(n slot.Count) slotsReport { return overSlots(s, n) })
-	r.addSlots(s, bySlot, o)
+	r.addRankings(s, bySlot, o)
 	r.charts = r.slotCharts(s, o.Owners, bySlot)
 	r.largeTags = largeTags(s, r.focus)
 	r.Prefixes = patterns.NewReport(found, r.focus, s)
@@ -272,9 +280,33 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 	}
 	r.threadsReport = newThreads(s)
 	r.Notices = slices.Concat(report.NoticesOf(s), r.ownNotices(s), r.threadNotices(s))
-	r.Tags = []tagReport{}
-	for _, tag := range s.Tags.Top(o.Top) {
-		weight := o.By.Of(tag.Keys, tag.Bytes, tag.Ops)
+	return r
+}
+
+// addRankings ranks the slots and hash tags.
+func (r *Report) addRankings(s *keyset.Summary, bySlot [3][]uint64, o *Options) {
+	r.Hottest, r.otherSlots = rankSlots(s, bySlot, o.By, o)
+	r.Tags = rankTags(s, o.By, o.Top)
+	r.shown = ranking{by: r.Skew.leading(r.focus).measure, tagsBy: o.By, slots: r.Hottest, tags: r.Tags}
+	if r.shown.by == o.By {
+		return
+	}
+	r.shown.slots, _ = rankSlots(s, bySlot, r.shown.by, o)
+	if s.Tags.Error() == 0 { // otherwise only the heaviest by o.By are known
+		r.shown.tagsBy = r.shown.by
+		r.shown.tags = rankTags(s, r.shown.by, o.Top)
+	}
+}
+
+// rankTags returns the heaviest hash tags by a measure.
+func rankTags(s *keyset.Summary, by keyset.Measure, top int) []tagReport {
+	all := s.Tags.Top(s.Tags.Len())
+	slices.SortStableFunc(all, func(a, b keyset.Tag) int {
+		return cmp.Compare(by.Of(b.Keys, b.Bytes, b.Ops), by.Of(a.Keys, a.Bytes, a.Ops))
+	})
+	rows := []tagReport{}
+	for _, tag := range all[:min(top, len(all))] {
+		weight := by.Of(tag.Keys, tag.Bytes, tag.Ops)
 		if weight == 0 {
 			break
 		}
@@ -283,17 +315,17 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 			Keys:  tag.Keys,
 			Bytes: tag.Bytes,
 			Ops:   tag.Ops,
-			Share: report.Share(weight, o.By.Of(s.Keys, s.Bytes, s.Ops)),
+			Share: report.Share(weight, by.Of(s.Keys, s.Bytes, s.Ops)),
 			Slot:  int(slot.DefaultCount.FromCRC(tag.ID.CRC())),
-			Error: r.TagTotal.Error,
+			Error: s.Tags.Error(),
 		}
 		if tag.Text == "" {
 			row.Tag = report.Unnamed(tag.ID)
 			row.Unnamed = true
 		}
-		r.Tags = append(r.Tags, row)
+		rows = append(rows, row)
 	}
-	return r
+	return rows
 }
 
 // areDumps reports whether all inputs are files that a server has written, apart from logs.
@@ -388,10 +420,10 @@ func overSlots(s *keyset.Summary, n slot.Count) slotsReport {
 	return r
 }
 
-// addSlots ranks the slots by their load, and equal ones by number. The first that have
-// any load become r.Hottest.
-func (r *Report) addSlots(summary *keyset.Summary, bySlot [3][]uint64, o *Options) {
-	load := bySlot[o.By]
+// rankSlots ranks the slots by their load, and equal ones by number. The first that have
+// any load are the hottest. It returns the others only for o.AllSlots.
+func rankSlots(summary *keyset.Summary, bySlot [3][]uint64, by keyset.Measure, o *Options) (hottest, others []hotSlot) {
+	load := bySlot[by]
 	slots := make([]int, len(load))
 	for i := range slots {
 		slots[i] = i
@@ -399,9 +431,8 @@ func (r *Report) addSlots(summary *keyset.Summary, bySlot [3][]uint64, o *Option
 	slices.SortFunc(slots, func(a, b int) int {
 		return cmp.Or(cmp.Compare(load[b], load[a]), cmp.Compare(a, b))
 	})
-	r.Hottest = []hotSlot{}
-	total, causes := lists.Sum(load), slotCauses(summary, o.By, load)
-	var others human.Table
+	hottest = []hotSlot{}
+	total, causes := lists.Sum(load), slotCauses(summary, by, load)
 	for rank, s := range slots {
 		h := hotSlot{
 			Slot:     s,
@@ -414,10 +445,10 @@ func (r *Report) addSlots(summary *keyset.Summary, bySlot [3][]uint64, o *Option
 			OverMean: report.Share(load[s], total) * float64(len(load)),
 		}
 		if rank < o.Top && load[s] > 0 {
-			r.Hottest = append(r.Hottest, h)
+			hottest = append(hottest, h)
 		} else if o.AllSlots {
-			others.PutHidden(r.slotCells(h)...)
+			others = append(others, h)
 		}
 	}
-	r.otherSlots = others.Data
+	return hottest, others
 }

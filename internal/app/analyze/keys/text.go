@@ -64,6 +64,9 @@ func (r *Report) Document() *human.Document {
 			return doc
 		}
 	}
+	for i := range doc.Sections { // Markdown folds all that follows
+		doc.Sections[i].Role = cmp.Or(doc.Sections[i].Role, human.Answer)
+	}
 	add(r.adviceSections()...)
 	add(r.barsSection(), balance)
 	add(later...)
@@ -248,22 +251,33 @@ func chanceCell(low, high float64) human.Cell {
 	return human.Shown(band).With("chance_low_ratio", report.Known(low, high > 0)).With("chance_high_ratio", report.Known(high, high > 0))
 }
 
+// nodesSection lists the nodes by the headline's measure. Its CSV is always by keys.
 func (r *Report) nodesSection() human.Section {
+	s := r.nodesBy(r.shown.by)
+	s.Table.Data = r.nodesBy(keyset.Keys).Table.Data
+	return s
+}
+
+func (r *Report) nodesBy(m keyset.Measure) human.Section {
+	load := func(n nodeReport) uint64 { return m.Of(n.Keys, n.Bytes, n.Ops) }
+	total := lists.SumOf(r.Nodes, load)
 	s := human.Section{Title: "Nodes"}
 	nodes := r.Nodes
 	if len(nodes) > report.MaxNodeRows {
 		nodes = slices.Clone(nodes)
-		slices.SortStableFunc(nodes, func(a, b nodeReport) int { return cmp.Compare(b.Keys, a.Keys) })
+		slices.SortStableFunc(nodes, func(a, b nodeReport) int { return cmp.Compare(load(b), load(a)) })
 		s.Title = fmt.Sprintf("Nodes (the %d fullest of %s)", report.MaxNodeRows, human.Count(len(r.Nodes)))
 	}
-	s.Table = human.NewTable("node", "name", "range", "slots", "keys", "bytes", "ops", "of keys", "over mean").Numbers(0).Texts(1, 2).Named("nodes")
+	s.Table = human.NewTable("node", "name", "range", "slots", "keys", "bytes", "ops", "of "+m.String(), "over mean").Numbers(0).Texts(1, 2).Named("nodes")
 	for _, n := range nodes {
 		row := append([]human.Cell{
 			human.Shown(strconv.Itoa(n.Node)).With("node", n.name()), human.Shown(n.Addr + n.File),
 			report.Guess(r.SlotsGuessed, human.Value("ranges", n.Range, report.Shorten)),
 			report.Guess(r.SlotsGuessed, human.Value("slots", n.Slots, human.Count).WithAdded("slots_guessed", r.SlotsGuessed)),
 		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
-		s.Table.Put(append(row, human.Value("keys_share", n.KeysShare, human.Percent), human.Value("keys_skew_ratio", n.OverMean, human.Ratio))...)
+		share := report.Share(load(n), total)
+		s.Table.Put(append(row, human.Shown(human.Percent(share)).With("keys_share", n.KeysShare),
+			human.Shown(human.Ratio(share*float64(len(r.Nodes)))).With("keys_skew_ratio", n.OverMean))...)
 	}
 	s.Table = report.First(report.MaxNodeRows, s.Table)
 	return s
@@ -321,11 +335,19 @@ func withExpected(seen, expected float64, format func(float64) string) string {
 // hottestSection lists the hottest slots. Its CSV goes on with all others, if they were asked for.
 func (r *Report) hottestSection() human.Section {
 	t := human.NewTable("slot", "node", "keys", "bytes", "ops", "share", "over mean", "mostly").Numbers(0).Names(7).Named("slots")
-	for _, h := range r.Hottest {
-		t.Put(r.slotCells(h)...)
+	putRanked(t, r.shown.slots, slices.Concat(r.Hottest, r.otherSlots), r.slotCells)
+	return human.Section{Title: "Hottest slots by " + r.shown.by.String(), Table: t.WithoutEmpty()}
+}
+
+// putRanked fills a table with one ranking for people, and another for CSV.
+func putRanked[T any](t *human.Table, shown, exported []T, cells func(T) []human.Cell) {
+	for _, row := range shown {
+		t.Put(cells(row)...)
 	}
-	t.Data = append(t.Data, r.otherSlots...)
-	return human.Section{Title: "Hottest slots by " + r.RankedBy, Table: t.WithoutEmpty()}
+	t.Data = nil
+	for _, row := range exported {
+		t.PutHidden(cells(row)...)
+	}
 }
 
 func (r *Report) slotCells(h hotSlot) []human.Cell {
@@ -349,10 +371,10 @@ func (r *Report) tagsSection() human.Section {
 		tags = "more than " + tags
 	}
 	t := human.NewTable("tag", "slot", "keys", "bytes", "ops", "share").Names(0).Named("tags")
-	for _, tag := range r.Tags {
+	putRanked(t, r.shown.tags, r.Tags, func(tag tagReport) []human.Cell {
 		row := append([]human.Cell{human.Value("tag", tag.Tag, report.Shorten), human.Value("slot", tag.Slot, strconv.Itoa)}, r.Loads(tag.Keys, tag.Bytes, tag.Ops)...)
-		t.Put(append(row, human.Value("load_share", tag.Share, human.Percent))...)
-	}
+		return append(row, human.Value("load_share", tag.Share, human.Percent))
+	})
 	lead := human.Say(human.Counted(total.TaggedKeys, "key") + " with " + tags + ".")
-	return human.Section{Title: "Heaviest hash tags by " + r.RankedBy, Lead: lead, Table: t.WithoutEmpty()}
+	return human.Section{Title: "Heaviest hash tags by " + r.shown.tagsBy.String(), Lead: lead, Table: t.WithoutEmpty()}
 }
