@@ -15,35 +15,43 @@ import (
 // e^-evidence. A narrow range needs more evidence, since the CRC16 of similar names is
 // not quite random.
 const (
-	leastUsedSlots = 50
 	wideShare      = 0.1 // of all slots
 	wideEvidence   = 21
 	narrowSlots    = 32 // the narrowest gap
 	narrowEvidence = 100
+	endEvidence    = 7 // for each half of a gap around both ends; the first shard need not have a key in slot 0
 )
 
 // Gaps returns the ranges of slots that are unused although use is expected there.
 // The arguments hold a count for each slot. If expected is nil, all slots are alike.
+// The ranges at both ends count together, since a middle shard leaves both.
 func Gaps(used, expected []uint64) (gaps []slot.Range) {
-	if expected == nil {
-		expected = slices.Repeat([]uint64{1}, len(used))
-	}
-	inUse := func(n uint64) float64 { return float64(min(n, 1)) }
-	usedSlots, expectedSlots := lists.SumOf(used, inUse), lists.SumOf(expected, inUse)
-	if usedSlots < leastUsedSlots {
-		return nil
-	}
-	for from := 0; from < len(used); from++ {
-		to := from
-		for to < len(used) && used[to] == 0 {
-			to++
+	var unused []slot.Slot
+	for at, n := range used {
+		if n == 0 {
+			unused = append(unused, slot.Slot(at))
 		}
-		evidence := -usedSlots * math.Log1p(-lists.SumOf(expected[from:to], inUse)/expectedSlots)
-		wide := float64(to-from) >= wideShare*float64(len(used))
-		if (wide && evidence >= wideEvidence) || (to-from >= narrowSlots && evidence >= narrowEvidence) {
-			gaps = append(gaps, slot.Range{First: slot.Slot(from), Last: slot.Slot(to - 1)})
+	}
+	empty, usedSlots := slot.Ranges(unused), float64(len(used)-len(unused))
+	missed := func(r slot.Range) float64 {
+		if expected == nil {
+			return float64(r.Len())
 		}
-		from = to
+		return lists.SumOf(expected[r.First:int(r.Last)+1], func(n uint64) float64 { return float64(min(n, 1)) })
+	}
+	all := usedSlots + lists.SumOf(empty, missed)
+	isGap := func(parts ...slot.Range) bool {
+		evidence := -(usedSlots - 1) * math.Log1p(-lists.SumOf(parts, missed)/all) // one used slot only marks where the gap begins
+		slots := lists.SumOf(parts, slot.Range.Len)
+		return (float64(slots) >= wideShare*float64(len(used)) && evidence >= wideEvidence) || (slots >= narrowSlots && evidence >= narrowEvidence)
+	}
+	ends := filtered(empty, func(r slot.Range) bool { return r.First == 0 || int(r.Last) == len(used)-1 })
+	for _, r := range empty {
+		besideShard := slices.Contains(ends, r) && r.Len() >= narrowSlots && isGap(ends...) &&
+			usedSlots*missed(r) >= endEvidence*(all-lists.SumOf(ends, missed))
+		if besideShard || isGap(r) {
+			gaps = append(gaps, r)
+		}
 	}
 	return gaps
 }
