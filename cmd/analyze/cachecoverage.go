@@ -35,6 +35,6 @@ func (p *program) doubtTraffic(o *cacheOptions, cluster bool) {
 	if (cluster || o.slots.keys != nil) && o.reading.monitor == 0 && len(p.recorded) == 0 {
 		missing := keyset.RequestCoverage(o.slots.requests[:], o.slots.keys)
 		p.notices.Add(missing...)
-		o.report.LacksNodes = len(missing) > 0
+		o.report.LacksNodes = len(missing) > 0 || p.notices.Has(keyset.MissingKeys)
 	}
 }

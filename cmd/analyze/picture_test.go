@@ -87,8 +87,8 @@ func TestChartsNameTheFullestNodeAndItsCause(t *testing.T) {
 
 func TestChartOfAPlan(t *testing.T) {
 	// The first of three nodes has all 300 keys, which it can share out equally.
-	path := writeKeys(t, shard(numbered("user:%d", 1200, 100), 0, 3)[:300])
-	args := []string{"plan", path, "--nodes", "3", "--tolerance", "0.1%", "--format", "html"}
+	path := tree{"a.rdb": rdbOf(shard(numbered("user:%d", 1200, 100), 0, 3)[:300]), "b.rdb": rdbOf(nil), "c.rdb": rdbOf(nil)}.folder(t)
+	args := []string{"plan", path, "--nodes", "3", "--by", "keys", "--tolerance", "0.1%", "--format", "html"}
 	expect(t, args, "The fullest is node 0, with 3.000 × its fair share before the plan, and 1.000 after it.", ">100 → 33.3 %<", ">0 → 33.3 %<", `"owner moved"`)
 	expect(t, append(args, "--remove", "0"), "The plan is to empty node 0.", ">100 → 0 %<", ">0 → 50.0 %<")
 }

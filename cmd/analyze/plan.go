@@ -33,9 +33,9 @@ const planExamples = `  # which slots to move to balance the bytes of 12 nodes, 
   analyze plan keys.csv --nodes 12 --remove 0,5
   analyze plan keys.csv --nodes 4 --weights 1,1,2,2
 
-  # a running cluster, read as a replica reads it; the same from an RDB file
+  # a running cluster, read as a replica reads it; the same from all its dumps
   analyze plan redis://10.0.0.1:6379 --replication
-  analyze plan dump.rdb --topology redis://10.0.0.1:6379 \
+  analyze plan dump-*.rdb --topology redis://10.0.0.1:6379 \
     --emit redis-cli > plan.sh
 
   # even out the operations of the next ten seconds
@@ -93,9 +93,9 @@ The first lines of a script say what it needs, such as credentials. It asks
 every node before it changes anything, leaves no slot open if it can avoid that,
 and can be run again.
 
-Exit status: 0 if there is a plan; 1 if an input failed, or if no plan within
-the tolerance was found (the best one is printed); 2 for an invalid command
-line.`
+Exit status: 0 if there is a plan; 1 if an input failed or lacks a node, or if
+no plan within the tolerance was found (the best one is printed); 2 for an
+invalid command line.`
 
 // planOptions holds the flags of analyze plan.
 type planOptions struct {
@@ -118,6 +118,7 @@ type planOptions struct {
 
 	plan        plan.Options
 	inFiles     *inventory.Inventory // nil unless it knows the nodes
+	lacksNodes  bool                 // the inputs do, so the figures of the plan are unknown
 	whatIfNodes [2]int               // the smallest and the largest number of nodes for --what-if
 }
 
@@ -200,6 +201,12 @@ func (p *program) plan(ctx context.Context, o *planOptions, inputs []string) err
 	if summary == nil {
 		return err
 	}
+	onlyCounts := o.plan.ByCount && o.emit != "" && o.output.folder == "" // such a script rests on no key
+	lacking := o.plan.CheckCoverage(summary)
+	if lacking != nil && !onlyCounts {
+		return errors.Join(err, lacking)
+	}
+	o.lacksNodes = lacking != nil
 	if o.plan.Current == nil {
 		p.noteAssumed(o.plan.Nodes)
 		if o.inFiles != nil {
@@ -281,7 +288,9 @@ func (p *program) printPlan(o *planOptions, r *plan.Report) error {
 	}
 	p.sayNotices(r.Notices...)
 	for _, sentence := range r.Headline() {
-		fmt.Fprintln(p.stderr, "analyze:", sentence.Text)
+		if !o.lacksNodes {
+			fmt.Fprintln(p.stderr, "analyze:", sentence.Text)
+		}
 	}
 	if _, err := io.WriteString(p.stdout, text.String()); err != nil {
 		return fmt.Errorf("write the plan: %w", err)

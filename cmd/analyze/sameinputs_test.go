@@ -150,8 +150,8 @@ func TestAMissingNodeIsInEveryOutput(t *testing.T) {
 	doubt := noticesOf(t, expect(t, []string{"top", most, "--format", "json"})).Of(keyset.MissingKeys)[0].Text
 	for _, args := range [][]string{
 		{"keys", part}, {"top", most, "--format", "markdown"}, {"templates", most, "--format", "html"}, {"fit", part},
-		{"plan", most, "--nodes", "3", "--emit", "plan"},
-		{"plan", most, "--nodes", "2", "--emit", "redis-cli", "--addrs", "127.0.0.1:1,127.0.0.1:2"},
+		{"plan", most, "--nodes", "3", "--by", "count", "--emit", "plan"},
+		{"plan", most, "--nodes", "2", "--by", "count", "--emit", "redis-cli", "--addrs", "127.0.0.1:1,127.0.0.1:2"},
 	} {
 		expect(t, args, doubt)
 	}

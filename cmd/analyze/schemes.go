@@ -98,7 +98,7 @@ func (p *program) schemes(ctx context.Context, o *schemesOptions, inputs []strin
 	if len(keys) == 0 {
 		return cmp.Or(err, errors.New("there are no keys"))
 	}
-	r, failure := schemes.Compare(ctx, keys, &schemes.Options{Nodes: o.nodes, To: o.to, Virtual: o.virtual, Timing: o.timing})
+	r, failure := schemes.Compare(ctx, keys, &schemes.Options{Nodes: o.nodes, To: o.to, Virtual: o.virtual, Timing: o.timing, FromInputs: len(inputs) > 0})
 	if failure != nil {
 		return failure
 	}

@@ -208,6 +208,11 @@ func (v *Inventory) Owners() *slot.Topology {
 // SlotsGuessed reports whether the Layout is Guessed.
 func (v *Inventory) SlotsGuessed() bool { return v.Layout != nil && v.Layout.Guessed }
 
+// EmptySaves returns the number of Saves without keys, if there are several.
+func (v *Inventory) EmptySaves() int {
+	return len(filtered(v.Saves, func(s *Save) bool { return s.bySlot != nil && s.keys == 0 && !s.damaged }))
+}
+
 // SavedByCluster reports whether the Saves are those of servers in cluster mode.
 func (v *Inventory) SavedByCluster() bool { return v.Layout != nil && len(v.Saves) > 0 }
 

@@ -8,16 +8,19 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
-// listsOfKeys returns the inputs with keys, if no server has written any of them and the nodes are still unknown.
+// listsOfKeys returns the inputs with keys, or else the MONITOR logs, if no server has written any of them and the nodes are still unknown.
 func (v *Inventory) listsOfKeys() []*file {
 	files := filtered(v.files, func(f *file) bool { return f.fate == read && !f.isTraffic() })
+	if len(files) == 0 && !v.o.Complete {
+		files = filtered(v.files, func(f *file) bool { return f.fate == read && f.kind == monitorLog })
+	}
 	if len(v.Saves) > 0 || v.Layout != nil || slices.ContainsFunc(files, func(f *file) bool { return f.size == 0 }) {
 		return nil
 	}
 	return files
 }
 
-// FindNodesInLists sets the Layout if the inputs are lists of keys or summary files with disjoint slots. Only
+// FindNodesInLists sets the Layout if the inputs are lists of keys, logs or summary files with disjoint slots. Only
 // the caller can read those: count returns the keys of a file by slot, or nil if it cannot be of a shard.
 func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []uint64) {
 	files := v.listsOfKeys()
@@ -65,7 +68,7 @@ func (v *Inventory) FindNodesInRows(nodesIn func(path string) *RowNodes) {
 	holders := make([]*Save, slot.DefaultCount)
 	files := v.listsOfKeys()
 	for _, f := range files {
-		if f.kind == summary {
+		if f.kind == summary || f.isTraffic() {
 			return
 		}
 		rows := nodesIn(f.path)

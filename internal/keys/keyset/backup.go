@@ -57,7 +57,7 @@ func (all *fingerprints) strays(name string, keys *[1 << 16]uint64, workers []*w
 // addInventory adds what the inventory has noticed, and gives unpacked files the names that the user knows.
 func (s *Summary) addInventory(o *Options) {
 	v := o.Inventory
-	s.hasLayout = v.Layout != nil
+	s.nodes = nodeFiles{v.Layout, v.EmptySaves(), o.Owners, o.holders}
 	s.missing = v.Notices.Of(MissingKeys)
 	s.overlaps = append(v.Notices.Where(func(n notice.Notice) bool { return n.Code != MissingKeys.Code }), s.overlaps...)
 	v.Rename(s.overlaps)

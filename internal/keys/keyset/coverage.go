@@ -16,31 +16,55 @@ import (
 // the sums, so that the part of another node can supply it.
 func (s *Summary) Coverage() notice.List {
 	notices := firstOfEachKind(s.overlaps)
-	if s.AllNodes || s.Partial || s.Recipe().PicksSlots {
+	if s.cannotLackNodes() {
 		return notices
 	}
-	notices.Add(s.missing...)
-	keys := s.Bins.BySlot(Keys, slot.DefaultCount)
-	allNodes := slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format == Live })
-	onlyLogs := !slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format != Monitor })
-	watched := slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format == Monitor && IsLive(in.Name) })
-	if gaps := inventory.Gaps(keys, nil); len(gaps) > 0 && !allNodes && !onlyLogs && !s.hasLayout {
+	if !s.hasOnly(Monitor) {
+		notices.Add(s.missing...)
+	}
+	if gaps := s.keyGaps(); len(gaps) > 0 && s.nodes.layout == nil {
 		notices.Add(inventory.Missing(gaps))
 	}
-	if onlyLogs {
-		keys = nil
+	return append(notices, missingRequests(s.requestGaps())...)
+}
+
+func (s *Summary) cannotLackNodes() bool { return s.AllNodes || s.Partial || s.Recipe().PicksSlots }
+
+func (s *Summary) hasOnly(formats ...Format) bool {
+	return !slices.ContainsFunc(s.Inputs, func(in Note) bool { return !slices.Contains(formats, in.Format) })
+}
+
+func (s *Summary) keyGaps() []slot.Range {
+	switch {
+	case s.hasOnly(Monitor) || slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format == Live }):
+		return nil
+	case s.nodes.layout == nil:
+		return inventory.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), nil)
+	case len(s.missing) > 0:
+		return s.nodes.layout.Owners.Owned(slot.NoOwner)
 	}
-	onlySaves := !slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format != AOF && in.Format != RDB })
-	if s.LoggedRequests > 0 && !watched && !onlySaves {
-		notices = append(notices, RequestCoverage(s.Bins.BySlot(Ops, slot.DefaultCount), keys)...)
+	return nil
+}
+
+func (s *Summary) requestGaps() []slot.Range {
+	watched := slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format == Monitor && IsLive(in.Name) })
+	if s.LoggedRequests == 0 || watched || s.hasOnly(AOF, RDB) {
+		return nil
 	}
-	return notices
+	var keys []uint64
+	if !s.hasOnly(Monitor) {
+		keys = s.Bins.BySlot(Keys, slot.DefaultCount)
+	}
+	return inventory.Gaps(s.Bins.BySlot(Ops, slot.DefaultCount), keys)
 }
 
 // RequestCoverage returns a notice if logs seem to lack a node. The arguments hold a
 // count for each slot; keys is nil if only the logs are known.
 func RequestCoverage(requests, keys []uint64) notice.List {
-	gaps := inventory.Gaps(requests, keys)
+	return missingRequests(inventory.Gaps(requests, keys))
+}
+
+func missingRequests(gaps []slot.Range) notice.List {
 	if len(gaps) == 0 {
 		return nil
 	}

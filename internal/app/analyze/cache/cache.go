@@ -289,7 +289,7 @@ func assumed(s *hitcurve.Sample, o hitcurve.Options) Assumed {
 
 // addNodes adds what the nodes of a cluster get, and what their skew costs.
 func (r *Report) addNodes(ctx context.Context, st *study) error {
-	if st.sample.Nodes() == 1 {
+	if st.sample.Nodes() == 1 || r.options.LacksNodes {
 		return nil
 	}
 	answered := len(r.Answers) > 0 && r.Answers[0].Hits != nil

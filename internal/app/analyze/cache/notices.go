@@ -77,7 +77,7 @@ func (r *Report) noticesOfAnswer(p *Point) (found notice.List) {
 		found.Addf(steepCurve, "The curve is steep at %s, so leave a margin: if keys take %.0f %% more than computed, it gives %s.",
 			human.Bytes(p.Bytes), 100*memoryError, ratio(*r.Tighter))
 	}
-	if r.Pooled != nil && !r.options.LacksNodes && *r.Pooled >= *p.Hits+notableGap {
+	if r.Pooled != nil && *r.Pooled >= *p.Hits+notableGap {
 		found.Addf(unevenNodes, "Each node evicts by itself, and they are unevenly filled: one server of %s would give %s.",
 			human.Bytes(p.Bytes*int64(r.Assumed.Nodes)), ratio(*r.Pooled))
 	}

@@ -90,8 +90,14 @@ func (r *Report) addNodes(a, b *keyset.Summary, o Options) error {
 			OldKeys: uint64(oldKeys[i]), NewKeys: uint64(newKeys[i]), OldBytes: uint64(oldBytes[i]), NewBytes: uint64(newBytes[i]),
 		})
 	}
+	var unknown []int
 	if len(nodes) > 1 {
-		r.Nodes = nodes
+		unknown = append(a.Covered(keyset.Keys).Unknown(owners), b.Covered(keyset.Keys).Unknown(owners)...)
+		for i, node := range nodes {
+			if !slices.Contains(unknown, i) {
+				r.Nodes = append(r.Nodes, node)
+			}
+		}
 	}
 	if o.Node == nil {
 		return nil
@@ -105,6 +111,8 @@ func (r *Report) addNodes(a, b *keyset.Summary, o Options) error {
 		return fmt.Errorf("--node-memory: %s; add --interval, such as --interval 7d", r.whyNoTime())
 	case o.Owners == nil && r.New.pieces > 1:
 		return fmt.Errorf("--node-memory: NEW comes from %d files or servers; add --topology or --nodes", r.New.pieces)
+	case len(unknown) > 0 && len(r.Nodes) == 0:
+		return errors.New("--node-memory: OLD and NEW cover no whole node; give the files of all primaries")
 	case r.New.flags != "":
 		return fmt.Errorf("--node-memory: %s leaves out keys that take memory too", r.New.flags)
 	}
@@ -113,6 +121,9 @@ func (r *Report) addNodes(a, b *keyset.Summary, o Options) error {
 	}
 	shares := r.sharesOfTrend(nodes)
 	for i, memory := range size.ByNode(size.WithoutExcess(o.Overhead.BySlot(b), b), owners) {
+		if slices.Contains(unknown, i) {
+			continue
+		}
 		if server := r.serverNamed(nodes[i].Name); o.Node.MemoryBytes == 0 && (server == nil || server.Limit == 0) {
 			return fmt.Errorf("--gate: NEW shows no maxmemory for %s; add --node-memory", r.nameOfNode(nodes[i].Name))
 		}

@@ -112,7 +112,7 @@ func (r *Report) adviseTag(by keyset.Measure) bool {
 	}
 	node := r.Nodes[a.Node].name()
 	if len(r.ByNodes) > 0 {
-		node += " of " + human.Count(len(r.Nodes))
+		node += " of " + human.Count(r.nodeCount)
 	}
 	share := report.Share(a.first.Load, by.Of(r.Keys, r.Bytes, r.Ops))
 	fact := fmt.Sprintf("The hash tag %s puts %s of the %s into one slot", a.first.Name, human.Percent(share), a.By)

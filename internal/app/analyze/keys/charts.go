@@ -53,6 +53,9 @@ func (r *Report) slotCharts(s *keyset.Summary, owners *slot.Topology, bySlot [3]
 
 // finding returns the sentence that heads a chart.
 func (r *Report) finding(c *plot.Slots, skew float64) string {
+	if !r.hasSkew(r.ownSize()) {
+		return "The input covers too few nodes for a slot skew."
+	}
 	if len(c.Nodes) < 2 {
 		return fmt.Sprintf("One node has all the %s.", c.Measure)
 	}

@@ -42,6 +42,9 @@ func (r *Report) counted(m keyset.Measure) string {
 // skewLead returns the sentence on the slot skew, or nothing for a single node.
 func (r *Report) skewLead() []human.Line {
 	skew := r.Skew.leading(r.focus)
+	if r.covered != nil {
+		return r.partLead()
+	}
 	if skew.MaxOverMean == 0 || len(r.Nodes)+len(r.ByNodes) < 2 {
 		return nil
 	}
@@ -101,7 +104,7 @@ func (r *Report) tableSection() human.Section {
 			share := report.Share(load(n), total)
 			row := append([]human.Cell{report.Data("node", n.name())}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
 			t.PutHidden(append(row,
-				report.Data("load_share", share).With("skew_ratio", share*float64(size.Count)).With("nodes", size.Count),
+				report.Data("load_share", share).With("skew_ratio", report.Known(share*float64(len(size.Nodes)), r.hasSkew(size))).With("nodes", size.Count),
 				report.If(!r.SlotsGuessed, report.Data("slots", n.Slots).With("ranges", n.Range)),
 				report.Data("metric", skew.by).With("topology_assumed", r.Assumed),
 				report.If(i == skew.Fullest, causes.causeCell()), report.If(i == skew.Fullest, causes.Largest.data()))...)

@@ -49,6 +49,9 @@ type Report struct {
 	// SlotsGuessed is set if no topology tells the slots of the nodes. The loads of Nodes are facts, but their
 	// Range and Slots are not.
 	SlotsGuessed bool `json:"slots_guessed,omitempty"`
+	// CoveredSlots is set if the inputs are only a part of a cluster. Nodes and all skews then lack the UnknownNodes.
+	CoveredSlots string `json:"covered_slots,omitempty"`
+	UnknownNodes int    `json:"unknown_nodes,omitempty"`
 	// ByNodes compares several numbers of assumed nodes. The first is that of Nodes.
 	ByNodes []sizeReport `json:"by_nodes,omitempty"`
 	// OrphanSlots and OrphanKeys count the slots that no node of the topology
@@ -84,6 +87,10 @@ type Report struct {
 	whatIf    []string
 	details   bool // show everything
 	kindRows  int  // the largest number of kinds in the table
+
+	covered   keyset.Covered // by the focus
+	owners    *slot.Topology // of Nodes
+	nodeCount int            // with the unknown ones
 
 	largeTags  []contributor // by the focus, the heaviest first
 	charts     []plot.Slots  // by measure, the focus first
@@ -260,11 +267,14 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 	r.SlotsGuessed = o.Guessed && !o.Assumed
 	r.addNodes(o.Owners, bySlot, s, mined)
 	if len(o.MoreNodes) > 0 {
-		r.ByNodes = append(r.sizes(), lists.Map(o.MoreNodes, func(nodes int) sizeReport { return sizeOf(s, bySlot, nodes) })...)
+		r.ByNodes = append(r.sizes(), lists.Map(o.MoreNodes, func(nodes int) sizeReport { return r.sizeOf(s, bySlot, nodes) })...)
+	}
+	if r.covered != nil {
+		r.CoveredSlots = report.Ranges(r.covered)
 	}
 	r.BySlots = lists.Map(o.SlotCounts, func(n slot.Count) slotsReport { return overSlots(s, n) })
 	r.addRankings(s, bySlot, o)
-	r.charts = r.slotCharts(s, o.Owners, bySlot)
+	r.charts = r.slotCharts(s, r.owners, bySlot)
 	r.largeTags = largeTags(s, r.focus)
 	r.Prefixes = patterns.NewReport(found, r.focus, s)
 	if r.Prefixes.Count == 0 && r.Prefixes.Prefix == "" {
@@ -285,13 +295,13 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 
 // addRankings ranks the slots and hash tags.
 func (r *Report) addRankings(s *keyset.Summary, bySlot [3][]uint64, o *Options) {
-	r.Hottest, r.otherSlots = rankSlots(s, bySlot, o.By, o)
+	r.Hottest, r.otherSlots = r.rankSlots(s, bySlot, o.By, o)
 	r.Tags = rankTags(s, o.By, o.Top)
 	r.shown = ranking{by: r.Skew.leading(r.focus).measure, tagsBy: o.By, slots: r.Hottest, tags: r.Tags}
 	if r.shown.by == o.By {
 		return
 	}
-	r.shown.slots, _ = rankSlots(s, bySlot, r.shown.by, o)
+	r.shown.slots, _ = r.rankSlots(s, bySlot, r.shown.by, o)
 	if s.Tags.Error() == 0 { // otherwise only the heaviest by o.By are known
 		r.shown.tagsBy = r.shown.by
 		r.shown.tags = rankTags(s, r.shown.by, o.Top)
@@ -360,15 +370,20 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 		node.Node = i
 		node.Range = report.Ranges(topology.Owned(i))
 		node.KeysShare = report.Share(node.Keys, s.Keys)
-		node.OverMean = report.Share(node.Keys,
-			s.Keys-r.OrphanKeys) * float64(len(r.Nodes)) // the mean excludes slots without an owner, as in SkewOfNodes
 		if at := topology.Nodes[i]; at.Port > 0 {
 			node.Addr = at.Addr()
 		} else {
 			node.File = clustermap.NodeName(at)
 		}
 	}
-	owner := func(id sketch.ID, _ string, _ bool) int { return topology.Owner(slot.DefaultCount.FromCRC(id.CRC())) }
+	r.covered = s.Covered(r.focus)
+	r.nodeCount = len(r.Nodes)
+	r.owners, mined = r.dropUnknown(topology, s, mined)
+	keys := lists.SumOf(r.Nodes, func(n nodeReport) uint64 { return n.Keys })
+	for i, n := range r.Nodes {
+		r.Nodes[i].OverMean = report.Share(n.Keys, keys) * float64(len(r.Nodes))
+	}
+	owner := func(id sketch.ID, _ string, _ bool) int { return r.owners.Owner(slot.DefaultCount.FromCRC(id.CRC())) }
 	owned := lists.Map(r.Nodes, func(n nodeReport) int { return n.Slots })
 	if r.SlotsGuessed {
 		owned = equalSlots(len(r.Nodes))
@@ -388,7 +403,7 @@ func (r *Report) addNodes(topology *slot.Topology, bySlot [3][]uint64, s *keyset
 	if s.HasBytes {
 		r.Skew.Bytes = new(skew(keyset.Bytes))
 	}
-	if s.HasOps {
+	if s.HasOps && s.Covered(keyset.Ops).Unknown(r.owners) == nil {
 		r.Skew.Ops = new(skew(keyset.Ops))
 	}
 }
@@ -408,21 +423,21 @@ func drawsOf(s *keyset.Summary, m keyset.Measure) int64 {
 // overSlots returns the distribution of the keyset over n slots.
 func overSlots(s *keyset.Summary, n slot.Count) slotsReport {
 	r := slotsReport{Slots: int(n), Histogram: s.Bins.BySlot(keyset.Keys, n)}
-	r.Skew = rebalance.SkewOfSlots(r.Histogram)
+	r.Skew = rebalance.SkewOfSlots(coveredLoads(r.Histogram, s.Covered(keyset.Keys)))
 	if s.HasBytes {
 		r.BytesHistogram = s.Bins.BySlot(keyset.Bytes, n)
-		r.BytesSkew = new(rebalance.SkewOfLoads(r.BytesHistogram, drawsOf(s, keyset.Bytes)))
+		r.BytesSkew = new(rebalance.SkewOfLoads(coveredLoads(r.BytesHistogram, s.Covered(keyset.Bytes)), drawsOf(s, keyset.Bytes)))
 	}
 	if s.HasOps {
 		r.OpsHistogram = s.Bins.BySlot(keyset.Ops, n)
-		r.OpsSkew = new(rebalance.SkewOfLoads(r.OpsHistogram, drawsOf(s, keyset.Ops)))
+		r.OpsSkew = new(rebalance.SkewOfLoads(coveredLoads(r.OpsHistogram, s.Covered(keyset.Ops)), drawsOf(s, keyset.Ops)))
 	}
 	return r
 }
 
 // rankSlots ranks the slots by their load, and equal ones by number. The first that have
 // any load are the hottest. It returns the others only for o.AllSlots.
-func rankSlots(summary *keyset.Summary, bySlot [3][]uint64, by keyset.Measure, o *Options) (hottest, others []hotSlot) {
+func (r *Report) rankSlots(summary *keyset.Summary, bySlot [3][]uint64, by keyset.Measure, o *Options) (hottest, others []hotSlot) {
 	load := bySlot[by]
 	slots := make([]int, len(load))
 	for i := range slots {
@@ -433,16 +448,17 @@ func rankSlots(summary *keyset.Summary, bySlot [3][]uint64, by keyset.Measure, o
 	})
 	hottest = []hotSlot{}
 	total, causes := lists.Sum(load), slotCauses(summary, by, load)
+	covered := len(coveredLoads(load, summary.Covered(by)))
 	for rank, s := range slots {
 		h := hotSlot{
 			Slot:     s,
-			Node:     o.Owners.Owner(slot.Slot(s)),
+			Node:     r.owners.Owner(slot.Slot(s)),
 			Cause:    causes[s],
 			Keys:     bySlot[keyset.Keys][s],
 			Bytes:    bySlot[keyset.Bytes][s],
 			Ops:      bySlot[keyset.Ops][s],
 			Share:    report.Share(load[s], total),
-			OverMean: report.Share(load[s], total) * float64(len(load)),
+			OverMean: report.Share(load[s], total) * float64(covered),
 		}
 		if rank < o.Top && load[s] > 0 {
 			hottest = append(hottest, h)

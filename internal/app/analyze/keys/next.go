@@ -46,7 +46,7 @@ func (r *Report) firstStep(input string) (command, purpose string) {
 	if live && r.monitor == 0 && report.HaveEvicted(r.Servers) {
 		return "analyze cache " + input + " --monitor 1m", "the hit ratio that more memory would give"
 	}
-	if a := r.attributionBy(r.focus); a != nil && a.isNotable() && !r.supposed {
+	if a := r.attributionBy(r.focus); a != nil && a.isNotable() && !r.supposed && r.covered == nil {
 		switch {
 		case r.focus == keyset.Ops && effort.StandsOut(r.Efforts) && a.MaxOverMean < evenOps: // its commands cost more
 		case r.focus == keyset.Ops && !a.beyondChance && a.kind == "": // moving slots would only follow the noise of this log

@@ -93,6 +93,9 @@ func (r *Report) addSkew(s *report.Sheet) {
 		s.Add(row)
 	}
 	for _, size := range r.sizes() {
+		if !r.hasSkew(size) {
+			continue
+		}
 		nodes = strconv.Itoa(size.Count)
 		for _, n := range size.Skew.known() {
 			add(int(slot.DefaultCount), n.by+".node_max_over_mean", n.MaxOverMean, n.BandLow, n.BandHigh)

@@ -19,14 +19,14 @@ type sizeReport struct {
 }
 
 // sizeOf sums up the keys for a number of nodes with equal slots.
-func sizeOf(s *keyset.Summary, bySlot [3][]uint64, nodes int) sizeReport {
-	r := Report{Assumed: true}
-	r.addNodes(slot.Even(slot.DefaultCount, make([]slot.Node, nodes)), bySlot, s, nil)
-	return r.ownSize()
+func (r *Report) sizeOf(s *keyset.Summary, bySlot [3][]uint64, nodes int) sizeReport {
+	other := Report{Assumed: true, focus: r.focus}
+	other.addNodes(slot.Even(slot.DefaultCount, make([]slot.Node, nodes)), bySlot, s, nil)
+	return other.ownSize()
 }
 
 func (r *Report) ownSize() sizeReport {
-	return sizeReport{len(r.Nodes), r.Skew, r.Nodes, r.Attribution}
+	return sizeReport{r.nodeCount, r.Skew, r.Nodes, r.Attribution}
 }
 
 // causes returns what explains the fullest node by a measure. It is empty for a single node.
@@ -54,7 +54,7 @@ func (r *Report) describeSizes() string {
 func (r *Report) oneLayout() []string {
 	words := slices.Clone(r.layout)
 	if at := slices.Index(words, "--nodes"); at >= 0 && len(r.ByNodes) > 0 {
-		words[at+1] = strconv.Itoa(len(r.Nodes))
+		words[at+1] = strconv.Itoa(r.nodeCount)
 	}
 	return words
 }

@@ -147,6 +147,8 @@ func (r *Report) describeAll() string {
 	}
 	if r.supposed {
 		text += " in " + human.Counted(len(r.Inputs), "file")
+	} else if r.UnknownNodes > 0 {
+		text += " in the input"
 	} else if r.Assumed && len(r.Nodes)+len(r.ByNodes) > 1 {
 		text += " on " + r.describeSizes() + " assumed nodes"
 	} else {
@@ -205,11 +207,14 @@ func (r *Report) adviceSections() []human.Section {
 func (r *Report) balanceSection() human.Section {
 	s := human.Section{Role: human.Detail, Title: "Slot skew"}
 	several := len(r.ByNodes) > 0
-	if len(r.Nodes) < 2 && !several {
+	if len(r.Nodes) < 2 && !several && r.covered == nil {
 		return s
 	}
 	if r.Assumed {
 		s.Title += " of " + r.describeSizes() + " assumed nodes"
+	}
+	if r.covered != nil {
+		s.Title += ", among the covered ones"
 	}
 	if several || effort.StandsOut(r.Efforts) { // the bars show neither
 		s.Role = human.Body
@@ -222,8 +227,13 @@ func (r *Report) balanceSection() human.Section {
 		}
 		return human.Shown(shown).WithAdded("nodes", nodes)
 	}
-	for i := range r.Skew.known() {
+	for i, own := range r.Skew.known() {
 		for _, size := range r.sizes() {
+			if !r.hasSkew(size) || i >= len(size.Skew.known()) {
+				t.PutHidden(count(size.Count), report.Data("metric", own.by).With("node", "").With("skew_ratio", report.Known(0.0, false)),
+					chanceCell(0, 0), new(attributionReport).causeCell())
+				continue
+			}
 			n := size.Skew.known()[i]
 			if n.MaxOverMean == 0 {
 				continue // the logged commands deleted every key, so there is no load
@@ -277,7 +287,7 @@ func (r *Report) nodesBy(m keyset.Measure) human.Section {
 		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
 		share := report.Share(load(n), total)
 		s.Table.Put(append(row, human.Shown(human.Percent(share)).With("keys_share", n.KeysShare),
-			human.Shown(human.Ratio(share*float64(len(r.Nodes)))).With("keys_skew_ratio", n.OverMean))...)
+			report.If(r.hasSkew(r.ownSize()), human.Shown(human.Ratio(share*float64(len(r.Nodes)))).With("keys_skew_ratio", n.OverMean)))...)
 	}
 	s.Table = report.First(report.MaxNodeRows, s.Table)
 	return s
@@ -351,12 +361,13 @@ func putRanked[T any](t *human.Table, shown, exported []T, cells func(T) []human
 }
 
 func (r *Report) slotCells(h hotSlot) []human.Cell {
-	node := ""
+	node, number := "", h.Node
 	if h.Node != slot.NoOwner && (!r.SlotsGuessed || h.Keys > 0) {
 		node = r.Nodes[h.Node].name()
+		number = r.Nodes[h.Node].Node
 	}
 	return slices.Concat(
-		[]human.Cell{human.Value("slot", h.Slot, strconv.Itoa), human.Shown(strconv.Itoa(h.Node)).With("node", node)},
+		[]human.Cell{human.Value("slot", h.Slot, strconv.Itoa), human.Shown(strconv.Itoa(number)).With("node", node)},
 		r.Loads(h.Keys, h.Bytes, h.Ops),
 		[]human.Cell{human.Value("load_share", h.Share, human.Percent), human.Value("skew_ratio", h.OverMean, human.Ratio), human.Text("cause", h.Cause)})
 }

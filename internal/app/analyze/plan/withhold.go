@@ -1,12 +1,14 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/slot"
 )
 
 // whyNoPlan returns why the ops of the inputs must not move a slot, or "".
@@ -20,6 +22,15 @@ func (o *Options) whyNoPlan(s *keyset.Summary) string {
 		return "the count lacks the reads on a replica; MONITOR must run there too"
 	}
 	return ""
+}
+
+// CheckCoverage returns an error if the inputs lack nodes of the cluster.
+func (o *Options) CheckCoverage(s *keyset.Summary) error {
+	by := keyset.Keys
+	if slices.Contains(o.Measures, Ops) {
+		by = keyset.Ops
+	}
+	return s.Covered(by).CheckPlan(cmp.Or(o.Current, slot.Even(slot.Count(o.Slots), make([]slot.Node, o.Nodes))))
 }
 
 // noPlanError is for nodes that are to join or leave, which an empty plan would not do.

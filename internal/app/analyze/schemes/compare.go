@@ -7,16 +7,22 @@ import (
 	"time"
 
 	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
 // Options say which clusters and schemes are compared.
 type Options struct {
-	Nodes, To int           // the number of nodes before and after scaling
-	Virtual   []int         // for each ring, the number of points of a node
-	Timing    time.Duration // how long the look-ups of each scheme are timed
+	Nodes, To  int           // the number of nodes before and after scaling
+	Virtual    []int         // for each ring, the number of points of a node
+	Timing     time.Duration // how long the look-ups of each scheme are timed
+	FromInputs bool          // the keys are not generated, so they may lack nodes
 }
+
+var slotsLeftOut = notice.Define("hash_slots_left_out", notice.Note)
 
 // schemeRow holds the results of one scheme.
 type schemeRow struct {
@@ -44,6 +50,14 @@ type Report struct {
 func Compare(ctx context.Context, keys [][]byte, o *Options) (*Report, error) {
 	r := &Report{Keys: len(keys), Nodes: o.Nodes, To: o.To, Least: leastMoved(o.Nodes, o.To)}
 	kinds := []newScheme{hashSlots(o.Nodes), jump, rendezvous}
+	bySlot := make([]uint64, slot.DefaultCount)
+	for _, key := range keys {
+		bySlot[slot.Of(key)]++
+	}
+	if o.FromInputs && inventory.Gaps(bySlot, nil) != nil {
+		kinds = kinds[1:]
+		r.Notices.Addf(slotsLeftOut, "Hash slots are left out, since these keys are from only a part of the slots: give those of all primaries, and enough --keys.")
+	}
 	for _, v := range o.Virtual {
 		kinds = append(kinds, ring(v))
 	}

@@ -52,7 +52,7 @@ func (a *Assumptions) onInputs(command string, flags ...string) string {
 func (r *Report) commands(s *keyset.Summary) (commands []string) {
 	const url = "redis://HOST:PORT"
 	a, size := &r.Assumed, r.tested()
-	if size == nil {
+	if size == nil || r.covered != nil {
 		return nil
 	}
 	if !size.FitsUnplanned {

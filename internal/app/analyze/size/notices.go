@@ -57,7 +57,7 @@ const justFits = 0.8
 
 // layoutNotices returns the drawbacks of the chosen cluster.
 func (r *Report) layoutNotices() (found notice.List) {
-	if r.Fits && !r.Size(r.chosen()).FitsUnplanned {
+	if r.Fits && r.covered == nil && !r.Size(r.chosen()).FitsUnplanned {
 		found.Addf(needsMigration, "It fits only after a slot migration, since a new cluster divides its slots evenly. "+
 			"--save-plan writes the moves for %s balance --plan.", shell.Program("analyze"))
 	}

@@ -128,6 +128,7 @@ type Report struct {
 	// not in MemoryBytes, unless another server is assumed.
 	ExcessBytes float64 `json:"sizes_beyond_used_memory,omitempty"`
 
+	covered   keyset.Covered
 	usages    []Usage
 	evenNodes int // the number of nodes that would do if slots could be divided
 	logged    bool
@@ -216,6 +217,7 @@ func New(s *keyset.Summary, a Assumptions, stop <-chan struct{}) (*Report, error
 		MemoryFound: memoryFound,
 		Upgrade:     a.upgrade(s),
 		ExcessBytes: ExcessOf(usages),
+		covered:     s.Covered(keyset.Bytes),
 		usages:      usages,
 		evenNodes:   a.MinNodes,
 		logged:      s.Ops > 0,

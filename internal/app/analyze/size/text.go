@@ -30,8 +30,11 @@ func (r *Report) headline() (lines []human.Line) {
 		lines = append(lines, human.Line{Text: strings.TrimSpace(fmt.Sprintf(format, args...)), Tone: tone})
 	}
 	memory := human.Bytes(r.Assumed.Node.MemoryBytes)
+	if r.covered != nil {
+		say(human.Plain, "For a part of a cluster: %s.", r.covered)
+	}
 	if r.Assumed.Nodes > 0 {
-		lines = r.answerAsked()
+		lines = append(lines, r.answerAsked()...)
 	}
 	switch {
 	case len(r.Giants) > 0:

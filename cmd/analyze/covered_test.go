@@ -1,0 +1,111 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"slotbench/internal/app/analyze/diff"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/testkit"
+)
+
+// logOfReads reads each key once, within one second.
+func logOfReads(t *testing.T, name string, keys []stored) string {
+	var log strings.Builder
+	for i, k := range keys {
+		fmt.Fprintf(&log, "%d.%06d [0 127.0.0.1:1] \"GET\" %q\n", dumpedAt, i*999_999/(len(keys)-1), k.name)
+	}
+	return writeFile(t, name, log.String())
+}
+
+func expectNoPlan(t *testing.T, args ...string) {
+	t.Helper()
+	if code, stdout, stderr := analyze(t, "", args...); code != exitFailed || stdout != "" || !strings.Contains(stderr, "covers only the slots") {
+		t.Errorf("%s: exit %d: %s%.300s", args, code, stderr, stdout)
+	}
+}
+
+// Each figure is that of the whole cluster, is said to be of the part, or is absent. Package rehearse has the same rows.
+func TestAPartOfAClusterInEveryCommand(t *testing.T) {
+	testkit.Long(t)
+	all := slices.Concat(numbered("user:%d", 1500, 10), numbered("{a}:%d", 200, 30))
+	for name, c := range map[string]struct {
+		shards []int
+		of     int
+	}{
+		"the first": {[]int{0}, 3}, "the middle one": {[]int{1}, 3}, "one of four": {[]int{2}, 4}, "two of three": {[]int{1, 2}, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			shards := lists.Map(c.shards, func(node int) []stored { return shard(all, node, c.of) })
+			held, nodes := slices.Concat(shards...), fmt.Sprint("--nodes=", c.of)
+			files := tree{}
+			for i, keys := range shards {
+				files[fmt.Sprint(i, ".rdb")] = rdbOf(keys)
+			}
+			dumps, log := files.folder(t), logOfReads(t, "log", slices.Repeat(held, 8))
+			summary := writeFile(t, "part", expect(t, []string{"keys", "--partial", dumps}))
+			skew := float64(len(shards[len(shards)-1])*len(shards)) / float64(len(held)) // the tag is on the last node
+			for _, input := range []string{dumps, summary, writeKeys(t, held), log} {
+				r := keysReport(t, "", input, nodes)
+				if r.Keys != uint64(len(held)) || r.UnknownNodes != c.of-len(shards) || r.Nodes[0].Node != c.shards[0] ||
+					math.Abs(r.Skew.Keys.MaxOverMean-skew) > 0.005 || r.BySlots[0].Skew.Empty > 16384*len(shards)/c.of {
+					t.Errorf("%s: want a skew of %.3f, got %+v on %+v", input, skew, r.Skew.Keys, r.Nodes)
+				}
+				if rows := csvRows(t, "skew", "", input, nodes); strings.HasPrefix(rows, "keys,,,") != (len(shards) == 1) {
+					t.Errorf("%s: skews %q", input, rows)
+				}
+				expect(t, []string{"keys", input, "--nodes=3,6,12", "--out", t.TempDir()}, "A part of a cluster", "!Slot skew:", "!analyze plan")
+				expectNoPlan(t, "plan", input, nodes, "--emit=plan")
+			}
+			expect(t, []string{"keys", dumps, nodes, "--templates", "--details"}, "A part of a cluster")
+			expect(t, []string{"merge", summary}, "A part of a cluster")
+			expectNoPlan(t, "plan", dumps, "--what-if=3..4")
+			expectNoPlan(t, "plan", writeKeys(t, all), log, nodes, "--by=ops")
+			if r := keysReport(t, "", writeKeys(t, all), log, nodes); len(r.Nodes) != c.of || r.Skew.Ops != nil {
+				t.Errorf("all keys, and some logs: %d nodes, and a skew by requests of %+v", len(r.Nodes), r.Skew.Ops)
+			}
+			expect(t, []string{"plan", dumps, nodes, "--add=1", "--by=count", "--emit=plan"}, "!skew")
+			expectNoPlan(t, "size", dumps, "--node-memory=1gb", "--save-plan", filepath.Join(t.TempDir(), "plan"))
+			expect(t, []string{"size", dumps, "--node-memory=1gb"}, "For a part of a cluster")
+			expect(t, []string{"schemes", dumps, "--timing=1ms", "--format=json"}, "hash_slots_left_out", `!"hash slots"`)
+			var change diff.Report
+			text, _ := analyzeOK(t, "", "diff", summary, dumps, nodes, "--format=json")
+			if err := json.Unmarshal([]byte(text), &change); err != nil || len(change.Nodes) != len(shards) {
+				t.Errorf("diff: %v, %+v", err, change.Nodes)
+			}
+			for _, args := range [][]string{{"top"}, {"templates"}, {"fit"}, {"dump"}, {"cache", log, nodes, "--policy=allkeys-lru"}} {
+				expect(t, append(args, dumps), "No key is in the slots", "!its keys fit into")
+			}
+		})
+	}
+}
+
+func TestEmptyNodesCount(t *testing.T) {
+	all := numbered("user:%d", 900, 10)
+	for input, skew := range map[string]float64{
+		writeKeys(t, numbered("{a}:%d", 900, 10)): 3,
+		tree{"a.rdb": rdbOf(shard(all, 0, 3)[:200]), "b.rdb": rdbOf(shard(all, 1, 3)[:100]), "c.rdb": rdbOf(nil)}.folder(t): 2,
+	} {
+		if r := keysReport(t, "", input, "--nodes=3"); r.CoveredSlots != "" || r.Skew.Keys.MaxOverMean != skew {
+			t.Errorf("a skew of %g in the slots %q, want %g in all", r.Skew.Keys.MaxOverMean, r.CoveredSlots, skew)
+		}
+	}
+}
+
+func TestLogsOfSixNodesAreSixNodes(t *testing.T) {
+	all := slices.Concat(numbered("user:%d", 1200, 10), numbered("{a}:%d", 300, 10))
+	var logs []string
+	for node := range 6 {
+		logs = append(logs, logOfReads(t, fmt.Sprint(node, ".log"), shard(all, node, 6)))
+	}
+	r, want := keysReport(t, "", logs...), float64(6*len(shard(all, 5, 6)))/float64(len(all))
+	if r.Assumed || len(r.Nodes) != 6 || math.Abs(r.Skew.Ops.MaxOverMean-want) > 0.01 {
+		t.Errorf("want a skew of %.3f, got %+v", want, r.Skew.Ops)
+	}
+	expect(t, append([]string{"keys"}, logs[1:]...), "among the 5 covered nodes", "#missing_requests", "!#missing_keys", "!#slots_without_owner")
+}
