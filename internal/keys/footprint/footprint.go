@@ -41,6 +41,8 @@ type Server struct {
 	Base        uint64 `json:"base_bytes,omitempty"` // the empty server, and its links to other nodes
 	// Unexplained is negative if the keys add up to more than the server reports.
 	Unexplained int64 `json:"unexplained_bytes,omitempty"`
+	// Miscounts is set if MEMORY USAGE is far from the memory of collections, as since Redis 8.6.
+	Miscounts bool `json:"memory_usage_miscounts,omitempty"`
 
 	// The process holds these beyond Used.
 	Fragmentation uint64 `json:"fragmentation_bytes,omitempty"`
@@ -95,6 +97,7 @@ func Parse(addr, info string) *Server {
 	}
 	s.Base = sum("used_memory_startup", "mem_cluster_links")
 	s.itemized = sum("used_memory_startup") > 0 && fields["used_memory_dataset"] != ""
+	s.Miscounts = isSince(fields["redis_version"], 8, 6)
 	s.Clients = sum("mem_clients_normal")
 	// Since Redis 7.0, the buffers of the replicas are a part of the backlog.
 	s.Replication = max(sum("mem_total_replication_buffers"), sum("mem_replication_backlog", "mem_clients_slaves"))

@@ -73,6 +73,10 @@ func Disagreements(servers []footprint.Server) notice.List {
 			text = fmt.Sprintf("On %s, the keys add up to %s, which is %s more than used_memory leaves for them.",
 				s.Addr, human.Bytes(s.Keys), human.Bytes(-s.Unexplained))
 		}
+		if s.Miscounts {
+			text += " MEMORY USAGE of this Redis counts too much for large hashes and sets, and too little for small collections and streams. " +
+				"An RDB file or --replication gives the right sizes."
+		}
 		return MemoryUnexplained.New(text)
 	})
 }
