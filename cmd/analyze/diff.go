@@ -68,7 +68,7 @@ type diffOptions struct {
 
 	inputs  [2][]string
 	compare diff.Options
-	dumps   bool // all inputs are RDB files, so no size has to agree with MEMORY USAGE
+	dumps   bool // all inputs are RDB files
 }
 
 func newDiff(p *program) *cobra.Command {
@@ -180,9 +180,8 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 	o.compare.Top = p.listed(o.output, o.compare.Top, 5)
 	r, err := diff.New(older, newer, o.compare)
 	if err == nil {
-		if o.dumps {
-			r.Notices.Addf(diff.SizesAllocated, "Sizes include the allocator's rounding, and with several nodes a cluster's overhead. "+
-				"So they may exceed those of analyze keys, which follow MEMORY USAGE.")
+		if owners := o.compare.Owners; o.dumps && owners != nil && len(owners.Nodes) > 1 {
+			r.Notices.Addf(diff.SizesAllocated, "Sizes include a cluster's overhead, so they may exceed those of analyze keys.")
 		}
 		err = p.print(o.output, r)
 	}
@@ -197,7 +196,6 @@ func (p *program) diff(ctx context.Context, o *diffOptions) error {
 func (p *program) readSide(ctx context.Context, o *diffOptions, side string, inputs []string, into *diff.Reading) (flaws, err error) {
 	owners := o.compare.Owners
 	read := keyset.Options{Visit: into.Visit, VisitPart: into.VisitPart, ClusterMode: owners != nil && len(owners.Nodes) > 1}
-	read.Allocated = o.dumps
 	earlier, described := len(p.notices), len(p.described)
 	into.Summary, flaws = p.read(ctx, &o.reading, inputs, read)
 	for i := described; i < len(p.described); i++ {

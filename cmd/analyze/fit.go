@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/goccy/go-yaml"
 	"github.com/spf13/cobra"
@@ -18,7 +17,6 @@ import (
 	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/app/analyze/templates"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/rdb"
@@ -196,11 +194,6 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 		}
 	}
 	m := &templates.Miners{Configure: func(miner *template.Miner) { miner.Spread = true }}
-	var hasParts atomic.Bool
-	visitPart := func(part *partfile.File) error {
-		hasParts.Store(true)
-		return m.VisitPart(part)
-	}
 	log := profile.NewLog()
 	visit := func() func(*keyset.Key) {
 		mine := m.Visit()
@@ -211,7 +204,7 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 	}
 	o.reading.traffic = true
 	s, err = p.readNames(ctx, &o.reading, inputs, keyset.Options{
-		Visit: visit, VisitCommand: log.Add, VisitPart: visitPart, As: o.server, Allocated: true, ByThread: threadsOf(inputs),
+		Visit: visit, VisitCommand: log.Add, VisitPart: m.VisitPart, As: o.server, ByThread: threadsOf(inputs),
 	})
 	if s == nil {
 		return nil, shape, err
@@ -244,10 +237,7 @@ func (p *program) readShape(ctx context.Context, o *fitOptions, inputs []string)
 	} else {
 		shape.ExcessBytes = size.ExcessOfKeys(s)
 	}
-	// Running servers and summary files have the sizes of MEMORY USAGE.
-	if !hasParts.Load() && s.Measured == 0 && s.HasModelledMemory() {
-		shape.Model = shape.Model.Allocated()
-	} else {
+	if s.Measured > 0 || !s.HasModelledMemory() {
 		shape.Doubts = size.DoubtPending(s)
 	}
 	shape.Doubts = append(shape.Doubts, size.DoubtSizes(cmp.Or(today, s), shape.StringBytes())...)

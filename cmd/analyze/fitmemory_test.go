@@ -74,11 +74,11 @@ func TestFitCountsPendingEntriesAsUsedMemoryDoes(t *testing.T) {
 	const usedBytes = entries * (82 + 85)
 	dump := dumpWith(t, pendingStream(entries), "used-mem", fmt.Sprint(usedBytes+900_000))
 	part := writeFile(t, "dump.part", expect(t, []string{"keys", dump, "--partial"}))
-	for input, doubts := range map[string]int{dump: 0, part: 1} {
+	for _, input := range []string{dump, part} {
 		spec, first := fitOf(t, input)
-		got := rdb.NewEstimator(rdb.Info{}, false).Allocated().Built(len("events"), false, firstShape(t, spec).Built(workloads.Stream))
-		if math.Abs(float64(got)/usedBytes-1) > 0.1 || len(spec.Doubts) != doubts {
-			t.Errorf("%s: the stream takes %d bytes, want %d and %d doubts: %s", input, got, usedBytes, doubts, first)
+		got := rdb.NewEstimator(rdb.Info{}, false).Built(len("events"), false, firstShape(t, spec).Built(workloads.Stream))
+		if math.Abs(float64(got)/usedBytes-1) > 0.1 || len(spec.Doubts) > 0 {
+			t.Errorf("%s: the stream takes %d bytes, want %d and no doubts: %s", input, got, usedBytes, first)
 		}
 	}
 }
@@ -107,7 +107,7 @@ func TestFitDoubtsWhatItCannotKnow(t *testing.T) {
 		{[]string{table("4720,stream,8"), "--memory-sizes"}, ""},
 		{[]string{table("4720,stream,80"), "--memory-sizes"}, "under load it grows"},
 		{[]string{dumpWith(t, set)}, ""},
-		{[]string{dumpWith(t, set), "--server", "redis-8.8"}, "rehashing of large sets"},
+		{[]string{dumpWith(t, set), "--server", "redis-8.8"}, ""},
 	} {
 		spec, first := fitOf(t, test.args...)
 		doubted := test.doubt != ""

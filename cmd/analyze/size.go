@@ -281,7 +281,7 @@ func (p *program) size(ctx context.Context, o *sizeOptions, inputs []string) err
 		}
 		o.assumed.Today = today
 	}
-	summary, err := p.read(ctx, &o.reading, inputs, keyset.Options{RankTags: keyset.Bytes, As: o.assumed.Server, Allocated: true})
+	summary, err := p.read(ctx, &o.reading, inputs, keyset.Options{RankTags: keyset.Bytes, As: o.assumed.Server})
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("%w while the inputs were read, so there is no answer", errInterrupted)
@@ -330,7 +330,7 @@ func (p *program) readAsToday(ctx context.Context, o *readingOptions, inputs []s
 		}
 	}
 	quiet := &program{stderr: io.Discard, progress: p.progress, taken: p.taken} // the second reading says the same
-	s, err := quiet.read(ctx, o, inputs, keyset.Options{Allocated: true, VisitPart: func(*partfile.File) error { return want }})
+	s, err := quiet.read(ctx, o, inputs, keyset.Options{VisitPart: func(*partfile.File) error { return want }})
 	switch {
 	case s == nil || s.Partial:
 		return nil, cmp.Or(err, errors.New("the inputs were not read to their end"))

@@ -43,7 +43,6 @@ type keyMemory struct {
 	bytes       float64
 	prefixBytes float64 // what the usual prefix of a run adds
 	growthBytes float64 // what the writes add
-	rehashBytes float64 // what the preload may leave in old hash tables
 }
 
 // usualPrefix is what a run puts before each key on an empty server that it has not started.
@@ -64,9 +63,6 @@ func (m *memoryModel) add(family int, at slot.Slot, key sizedKey) {
 		value.RaisedLimits = key.shape.Elements <= m.f.packedElements[kind]
 		one.bytes = float64(m.shape.Model.Built(key.keyBytes, key.expires, value))
 		one.prefixBytes = float64(m.shape.Model.Built(len(usualPrefix)+key.keyBytes, key.expires, value)) - one.bytes
-		if key.shape.Elements > key.shape.ChunkElements() {
-			one.rehashBytes = float64(m.shape.Model.RehashBytes(value))
-		}
 		if kind == workloads.Stream {
 			one.growthBytes = m.shape.Model.TrimGrowth(value)
 		}
@@ -76,7 +72,6 @@ func (m *memoryModel) add(family int, at slot.Slot, key sizedKey) {
 	m.bySlot[at] += one.bytes
 	m.all.bytes += one.bytes
 	m.all.prefixBytes += one.prefixBytes
-	m.all.rehashBytes += one.rehashBytes
 	m.all.growthBytes += one.growthBytes
 }
 
@@ -123,13 +118,10 @@ func (m *memoryModel) doubts(excess float64) []string {
 	if excess > 0 {
 		doubts = append(doubts, "the streams are counted with "+human.Bytes(excess)+" less")
 	}
-	doubt := func(bytes float64, format string) {
-		if share := bytes / m.all.bytes; share > notableDifference {
-			doubts = append(doubts, fmt.Sprintf(format, human.Bytes(bytes), human.Change(share)))
-		}
+	if share := m.all.growthBytes / m.all.bytes; share > notableDifference {
+		doubts = append(doubts, fmt.Sprintf("under load it grows by about %s (%s), since trimmed streams keep deleted entries",
+			human.Bytes(m.all.growthBytes), human.Change(share)))
 	}
-	doubt(m.all.rehashBytes, "after the preload it takes about %s more (%s), until requests have finished the rehashing of large sets")
-	doubt(m.all.growthBytes, "under load it grows by about %s (%s), since trimmed streams keep deleted entries")
 	return doubts
 }
 

@@ -59,11 +59,7 @@ func (in *input) changeLog(o *Options) *changeLog {
 // setBase takes the time and the model of memory from the header of the base.
 func (l *changeLog) setBase(info rdb.Info, o *Options) {
 	l.baseMillis = info.CreatedUnix * 1000
-	e := rdb.NewEstimator(*cmp.Or(o.As, &info), o.ClusterMode)
-	if o.Allocated {
-		e = e.Allocated()
-	}
-	l.keys.SizeWith(e)
+	l.keys.SizeWith(rdb.NewEstimator(*cmp.Or(o.As, &info), o.ClusterMode))
 }
 
 // endMillis returns the time from which TTLs count. The base may be days older.

@@ -46,16 +46,22 @@ func modelledServer(info serverinfo.Info) rdb.Info {
 }
 
 // Estimator returns the memory model for the first server among the inputs, or else for Redis 7.0.
+// It counts as the sizes of that input do.
 func (s *Summary) Estimator() *rdb.Estimator {
 	for i := range s.Inputs {
 		switch in := &s.Inputs[i]; {
+		case in.Scanned.Server != "" && s.NoSizes == "":
+			return rdb.NewEstimator(in.Scanned, in.Scanned.Cluster).Reported()
 		case in.Scanned.Server != "":
 			return rdb.NewEstimator(in.Scanned, in.Scanned.Cluster)
 		case in.Dump.Version > 0:
 			return rdb.NewEstimator(in.Dump, in.Dump.Cluster || s.Recipe().Cluster)
 		}
 	}
-	return rdb.NewEstimator(rdb.Info{}, s.Recipe().Cluster)
+	if s.HasModelledMemory() {
+		return rdb.NewEstimator(rdb.Info{}, s.Recipe().Cluster)
+	}
+	return rdb.NewEstimator(rdb.Info{}, s.Recipe().Cluster).Reported()
 }
 
 // whyNoSizes returns why a product's replies to MEMORY USAGE are of no use, or "".

@@ -78,7 +78,6 @@ func newDump(in *input, o *Options) *dump {
 	}
 	d.skimmer.Cluster = o.ClusterMode
 	d.skimmer.As = o.As
-	d.skimmer.Allocated = o.Allocated
 	return d
 }
 

@@ -103,7 +103,7 @@ type FoundKey struct {
 	Name         string
 	Kind         rdb.Kind
 	Elements     uint64 // largest possible number of elements
-	Bytes        uint64 // approximate memory, as MEMORY USAGE reports it
+	Bytes        uint64 // approximate memory
 	Encoding     rdb.Encoding
 	Shared       bool  // as in rdb.Entry
 	ExpireMillis int64 // Unix time; 0: never

@@ -67,15 +67,9 @@ func Element(kind rdb.Kind, length, name, value float64) float64 {
 // Built returns the memory of a key whose elements are all known, on a cluster node of Redis 7.0,
 // which needs more than later servers. expiring is the chance that it has a time to live.
 func Built(nameBytes int, expiring float64, value *rdb.Built) float64 {
-	const entryRounding = 8 // of each element of a hash table, which the model leaves out
 	var server rdb.Info
 	model, tables := rdb.NewEstimator(server, true), server.Tables()
 	bytes := model.Built(nameBytes, false, value) + tables.KeyBytes
-	if kind := value.Kind; (kind == rdb.Hash || kind == rdb.Set || kind == rdb.SortedSet) && !model.Packs(value) {
-		for _, run := range value.Runs {
-			bytes += entryRounding * run.Count
-		}
-	}
 	return float64(bytes) + expiring*float64(tables.ExpiryBytes)
 }
 

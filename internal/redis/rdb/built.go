@@ -232,7 +232,7 @@ func (m *model) builtStream(b *Built) uint64 {
 		headBytes:  listpackHead + masterBytes + listpackEntry(b.FieldBytes),
 		maxBytes:   streamNodeBytes,
 		maxEntries: streamNodeEntries,
-		memory:     m.streamNode,
+		memory:     m.counted,
 	}
 	for _, r := range b.Runs {
 		c.add(r.Count, streamEntryBytes+b.entry(r.Bytes))
@@ -248,7 +248,7 @@ func (m *model) builtStream(b *Built) uint64 {
 // replaces its entries. A node is freed only with its last entry, so the first node holds
 // any number of deleted ones.
 func (e *Estimator) TrimGrowth(b *Built) float64 {
-	m := &e.Allocated().model
+	m := newModel(&e.info, false)
 	last := b.Runs[len(b.Runs)-1].Bytes
 	perNode := min(streamNodeEntries, max(1, streamNodeBytes/(streamEntryBytes+b.entry(last))))
 	sum := 0.0
@@ -258,17 +258,6 @@ func (e *Estimator) TrimGrowth(b *Built) float64 {
 		sum += float64(m.builtStream(&longer))
 	}
 	return sum/float64(perNode) - float64(m.builtStream(b))
-}
-
-// RehashBytes returns the memory of the old table that a set may still have if it was
-// filled by many commands, where Built assumes that one command has sized its table.
-func (e *Estimator) RehashBytes(b *Built) uint64 {
-	m := &e.model
-	if b.Kind != Set || m.setSteps > 0 || e.Packs(b) {
-		return 0
-	}
-	elements, _ := b.totals()
-	return m.table(elements, 1) - m.table(elements, 0)
 }
 
 // Server returns the product and version that the estimates are for, such as "Redis 7.0".

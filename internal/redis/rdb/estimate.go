@@ -14,13 +14,6 @@ func NewEstimator(info Info, cluster bool) *Estimator {
 	return &Estimator{info, newModel(&info, cluster)}
 }
 
-// Allocated returns an estimator that sizes streams as Skimmer.Allocated does.
-func (e *Estimator) Allocated() *Estimator {
-	other := *e
-	other.model.allocatedStreams = true
-	return &other
-}
-
 // String returns the memory used by a key that holds a string. name is the
 // length of the key; integer is true if the string is an integer.
 func (e *Estimator) String(name int, length uint64, integer bool) uint64 {
@@ -101,12 +94,7 @@ func (e *Estimator) Collection(name int, s Shape) uint64 {
 			bytes = m.sortedSet(n, n*m.scored(mean))
 		}
 	case Stream:
-		bytes = s.TextBytes + n*streamEntry
-		if m.tracked {
-			bytes += objectBytes + trackedStream
-		} else {
-			bytes = objectBytes + streamBytes + allocated(max(streamNodeBytes, bytes))
-		}
+		bytes = objectBytes + streamBytes + allocated(max(streamNodeBytes, s.TextBytes+n*streamEntry))
 	default:
 		bytes = objectBytes + s.TextBytes
 	}

@@ -5,30 +5,20 @@ package rdb
 
 // growth describes how values grow in one version of a server.
 type growth struct {
-	// trims is true if the server trims long strings; see trimmedFrom.
-	// MEMORY USAGE then only counts the memory that such a string needs
-	// (7.2).
-	trims bool
-	logs  logGrowth
-	// A server rehashes a growing hash table incrementally. These fields hold the
-	// number of rehash steps per insertion. 0 means that the server allocates the
-	// final size when it adds many elements.
-	setSteps, hashSteps, sortedSetSteps uint64
-	// smallHashes is true if only hashes with up to packedFields fields grow in
-	// steps. Larger ones have their final size from the start.
-	smallHashes bool
+	logs logGrowth
+	// A server rehashes a growing hash table incrementally. steps is the number of
+	// rehash steps per insertion into a hash or sorted set.
+	steps uint64
 }
 
-func newGrowth(info *Info, version int, tables bool) growth {
+func newGrowth(info *Info, version int) growth {
 	switch {
 	case version < version72:
-		return growth{logs: logDoubles, setSteps: 1, hashSteps: 2, sortedSetSteps: 2}
-	case tables:
-		return growth{trims: true, logs: logGrowsAll, setSteps: 2}
+		return growth{logs: logDoubles, steps: 2}
 	case info.Valkey(version):
-		return growth{trims: true, logs: logGrowsAll, hashSteps: 2, smallHashes: true}
+		return growth{logs: logGrowsAll, steps: 1}
 	}
-	return growth{trims: true, logs: logGrows, hashSteps: 2, smallHashes: true}
+	return growth{logs: logGrows, steps: 1}
 }
 
 // filled is the fraction of non-empty buckets in a full table. Only those
@@ -39,29 +29,17 @@ const filled = 0.632 // 1 - 1/e
 // exceeds it gets a table for twice this number.
 const packedFields = 512
 
-// stepsOfHash returns the number of rehash steps per insertion for a hash with
-// n fields.
-func (g *growth) stepsOfHash(n uint64) uint64 {
-	smaller := tablePlaces(n) / 2
-	if smaller == packedFields || g.smallHashes && smaller > packedFields {
+// stepsBeyond returns the number of rehash steps per insertion for a collection of n
+// elements, which was packed up to a limit. Its first table needs none.
+func (m *model) stepsBeyond(limit, n uint64) uint64 {
+	room := 2 * limit
+	if m.tables {
+		room = room / 8 * bucketElements
+	}
+	if n > limit && n <= room {
 		return 0
 	}
-	return g.hashSteps
-}
-
-// trimmedFrom is the minimum length at which a server takes a string directly
-// from its network buffer. The server then trims the buffer if at least a tenth
-// would remain unused.
-const trimmedFrom = 32 << 10
-
-// raw returns the memory of a string that is stored outside its object.
-func (g *growth) raw(length uint64) uint64 {
-	needs := sdsBytes(length)
-	given := allocated(needs)
-	if g.trims && length >= trimmedFrom && given-needs > length/10 {
-		return needs
-	}
-	return given
+	return m.steps
 }
 
 // logGrowth is the way in which a sparse HyperLogLog grows.

@@ -65,10 +65,11 @@ func TestTablesThatGrow(t *testing.T) {
 	}{
 		{"7.0.15", 10, 16, 16, 16}, {"7.0.15", 10, 20, 48, 48}, {"7.0.15", 10, 26, 48, 32}, {"7.0.15", 10, 27, 32, 32},
 		{"7.0.15", 10, 600, 1024 + 512, 1024}, {"7.0.15", 10, 1100, 2048 + 1024, 2048 + 1024},
-		{"8.0.6", 12, 20, 32, 48}, {"8.0.6", 12, 1100, 2048, 2048},
+		{"8.8.0", 13, 20, 48, 48}, {"8.8.0", 13, 129, 256, 256 + 128}, {"8.8.0", 13, 1500, 2048 + 1024, 2048 + 1024},
 	} {
 		m := newModel(&Info{Product: Redis, Server: test.server, Version: test.format}, false)
-		set, hash := m.set(test.n, 0)-objectBytes-dictBytes, m.hash(test.n, 0)-objectBytes-dictBytes
+		rest := objectBytes + m.table(test.n, 0, m.compact) - places*tablePlaces(test.n)
+		set, hash := m.set(test.n, 0)-rest, m.hash(test.n, 0)-rest
 		if set != places*test.set || hash != places*test.hash {
 			t.Errorf("%s, %d elements: got %d buckets for a set, %d for a hash; want %d, %d", test.server, test.n, set/places, hash/places, test.set, test.hash)
 		}
@@ -76,7 +77,7 @@ func TestTablesThatGrow(t *testing.T) {
 }
 
 func TestTrimmedStrings(t *testing.T) {
-	old, trims := growth{}, growth{trims: true}
+	old, trims := model{reported: true}, model{reported: true, smallLists: true}
 	for _, test := range []struct{ length, old, trims uint64 }{
 		{30_000, 32_768, 32_768}, {33_000, 40_960, 33_006}, {40_000, 40_960, 40_960}, {66_000, 81_920, 66_010},
 	} {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// This file estimates the memory of values as MEMORY USAGE reports it. It adds
+// This file estimates what keys add to used_memory, without the Tables. It adds
 // up the structures of the server that wrote the file, with the sizes that
 // jemalloc allocates for them, on a 64-bit system.
 //
@@ -29,11 +29,8 @@ const (
 	skiplistLevel    = 16
 	streamBytes      = 80
 	streamNACKBytes  = 24
-	streamGroupBytes = 40
-	consumerBytes    = 24
-	radixNodeBytes   = 4 + 30*8 // the estimate of MEMORY USAGE in Redis
-	radixTreeBytes   = 40       // an empty tree in Valkey 9.1, which measures trees
-	radixTreeNode    = 27       // an average node in Valkey 9.1
+	radixTreeBytes   = 40 // an empty tree in Valkey 9.1
+	radixTreeNode    = 27 // an average node in Valkey 9.1
 	moduleValueBytes = 16
 	embeddedString   = 4 // header and final zero byte of a string in an object
 	smallestTable    = 4
@@ -86,15 +83,14 @@ type model struct {
 	// tables is true if the server has Valkey's hash tables with buckets,
 	// instead of tables with linked entries.
 	tables bool
-	// tracked is true if the server records the memory of its collections (8.6);
-	// see trackedStream.
-	tracked       bool
-	consumerBytes uint64
+	// compact is true if a field contains its value and a skiplist node its member, so
+	// that their tables need no entry for each (Redis 8.6).
+	compact bool
 	// pendingByID is true if a further tree leads from each pending entry of a
 	// stream to its groups (Redis 8.2).
 	pendingByID bool
-	// allocatedStreams is true if streams count with what they add to used_memory.
-	allocatedStreams bool
+	// reported is true for Estimator.Reported.
+	reported bool
 	growth
 }
 
@@ -167,15 +163,12 @@ func (i *Info) version() int {
 func newModel(info *Info, cluster bool) model {
 	version := info.version()
 	m := model{
-		entryBytes: dictEntryBytes, consumerBytes: consumerBytes, embeddedBytes: 64, headBytes: objectBytes,
+		entryBytes: dictEntryBytes, embeddedBytes: 64, headBytes: objectBytes,
 		smallLists: version >= version72,
 	}
 	m.tables = info.Valkey(version) && version >= version81
 	if m.tables || info.Product == Redis && version >= version82 {
 		m.keyInObject, m.entryBytes = true, 0
-	}
-	if version >= version72 {
-		m.consumerBytes += millisBytes // for the time when the consumer was last active
 	}
 	if info.Product == Valkey && version >= version91 { // the object has no pointer to the string
 		m.embeddedBytes, m.headBytes = 128, objectBytes-pointerBytes
@@ -184,8 +177,8 @@ func newModel(info *Info, cluster bool) model {
 		m.entryBytes += SlotLinkBytes // pointers to the next and the previous key of the slot
 	}
 	m.pendingByID = info.Product == Redis && version >= version82
-	m.tracked = info.Product == Redis && version >= version86
-	m.growth = newGrowth(info, version, m.tables)
+	m.compact = info.Product == Redis && version >= version86
+	m.growth = newGrowth(info, version)
 	return m
 }
 
@@ -257,7 +250,7 @@ func (m *model) stringEncoding(seen Encoding, key int, expires bool, length uint
 	switch {
 	case seen == EncodingInt:
 		return seen
-	case m.keyInObject && m.embedded(key, expires && !m.tracked, length) <= m.embeddedBytes, !m.keyInObject && length <= longestEmbedded:
+	case m.keyInObject && m.embedded(key, expires && !m.compact, length) <= m.embeddedBytes, !m.keyInObject && length <= longestEmbedded:
 		return EncodingEmbedded
 	}
 	return EncodingRaw
@@ -275,7 +268,7 @@ func (m *model) string(encoding Encoding, key int, expires bool, length uint64) 
 	case encoding == EncodingInt:
 		return objectBytes + keyBytes
 	case encoding != EncodingEmbedded:
-		return objectBytes + keyBytes + min(m.raw(length), m.allocated(sdsBytes(length)))
+		return objectBytes + keyBytes + m.raw(length)
 	case m.keyInObject:
 		return m.allocated(m.embedded(key, expires, length))
 	}
@@ -287,10 +280,7 @@ func (m *model) packed(encoding Encoding, length uint64) uint64 {
 	if encoding == EncodingListpackExpiring {
 		return objectBytes + allocated(4*pointerBytes) + allocated(length)
 	}
-	if m.tracked {
-		return objectBytes + length
-	}
-	return objectBytes + m.allocated(length)
+	return objectBytes + m.counted(length)
 }
 
 // list returns the memory of a list. nodes is the number of its nodes, and
@@ -315,17 +305,25 @@ func listpackEntry(length uint64) uint64 {
 }
 
 // table returns the memory of a hash table for n elements, without the elements.
-// steps is the number of rehash steps per insertion,
-// or 0 if the table had its final size from the start.
-func (m *model) table(n, steps uint64) uint64 {
+// steps is the number of rehash steps per insertion, or 0 if the table had its final size
+// from the start. bare is true if the last element in each bucket needs no entry.
+func (m *model) table(n, steps uint64, bare bool) uint64 {
 	if m.tables {
 		return hashtableBytes + bucketsBytes(n, steps)
 	}
 	places := tablePlaces(n)
+	entries := n * m.allocated(dictEntryBytes)
+	switch {
+	case m.reported:
+		entries = n * dictEntryBytes
+	case bare:
+		taken := float64(places) * (1 - math.Exp(-float64(n)/float64(places)))
+		entries = (n - uint64(taken)) * 2 * pointerBytes
+	}
 	if smaller := places / 2; steps > 0 && smaller >= smallestTable && float64((n-smaller)*steps) <= filled*float64(smaller) {
 		places += smaller
 	}
-	return dictBytes + pointerBytes*places
+	return dictBytes + pointerBytes*places + entries
 }
 
 // tablePlaces returns the number of buckets in a table for n elements.
@@ -364,19 +362,17 @@ func bucketsBytes(n, steps uint64) uint64 {
 }
 
 // member returns the memory of a member in a set.
-func (m *model) member(length uint64) uint64 {
-	if m.tracked {
-		return dictEntryBytes + sdsBytes(length)
+func (m *model) member(length uint64) uint64 { return m.counted(sdsBytes(length)) }
+
+func (m *model) set(n, bytes uint64) uint64 {
+	steps := uint64(1)
+	if m.smallLists {
+		steps = m.stepsBeyond(packedElements, n)
 	}
-	if m.tables {
-		return allocated(sdsBytes(length))
-	}
-	return dictEntryBytes + allocated(sdsBytes(length))
+	return objectBytes + m.table(n, steps, m.smallLists) + bytes
 }
 
-func (m *model) set(n, bytes uint64) uint64 { return objectBytes + m.table(n, m.setSteps) + bytes }
-
-// The sizes of structures in Valkey's hashes that Redis does not have.
+// The sizes of structures in the hashes of Valkey, and of Redis since 8.6.
 const (
 	hashExpiryBytes    = 8   // additional size of a table whose fields may expire
 	fieldEmbeddedBytes = 128 // largest size of a field that contains its value
@@ -385,24 +381,24 @@ const (
 
 // field returns the memory of a hash field and its value.
 func (m *model) field(field, value uint64, expires bool) uint64 {
-	if !m.tables {
-		return dictEntryBytes + allocated(sdsBytes(field)) + allocated(sdsBytes(value))
+	if !m.tables && !m.compact {
+		return allocated(sdsBytes(field)) + allocated(sdsBytes(value))
 	}
 	head := sdsBytes(field)
 	if expires {
 		head += fieldExpiryBytes
 	}
 	if whole := head + embeddedString + value; whole <= fieldEmbeddedBytes {
-		return allocated(whole)
+		return m.counted(whole)
 	}
-	return allocated(head+pointerBytes) + allocated(sdsBytes(value))
+	return m.counted(head+pointerBytes) + m.counted(sdsBytes(value))
 }
 
 func (m *model) hash(n, bytes uint64) uint64 {
 	if m.tables {
 		bytes += hashExpiryBytes
 	}
-	return objectBytes + m.table(n, m.stepsOfHash(n)) + bytes
+	return objectBytes + m.table(n, m.stepsBeyond(packedFields, n), m.compact) + bytes
 }
 
 // levelShares holds how many of every 256 skiplist nodes have one level, two
@@ -415,40 +411,27 @@ func (m *model) scored(length uint64) uint64 {
 	for i, share := range levelShares {
 		node := 24 + skiplistLevel*uint64(i+1)
 		switch {
-		case m.tracked:
-			bytes += share * allocatedByRedis(node-pointerBytes+text)
+		case m.compact:
+			bytes += share * m.allocated(node-pointerBytes+text)
 		case m.tables:
-			bytes += share * allocated(node-pointerBytes+1+text)
+			bytes += share * m.allocated(node-pointerBytes+1+text)
 		default:
-			bytes += share * allocated(node)
+			bytes += share * (allocated(node) + allocated(text))
 		}
 	}
-	bytes /= 256
-	switch {
-	case m.tracked:
-		return bytes + dictEntryBytes
-	case m.tables:
-		return bytes
-	}
-	return bytes + dictEntryBytes + allocated(text)
+	return bytes / 256
 }
 
 func (m *model) sortedSet(n, bytes uint64) uint64 {
-	return objectBytes + zsetBytes + skiplistBytes + allocated(24+skiplistLevels*skiplistLevel) + m.table(n, m.sortedSetSteps) + bytes
+	steps := m.steps
+	if m.smallLists {
+		steps = m.stepsBeyond(packedElements, n)
+	}
+	if m.tables {
+		steps *= 2 // Valkey looks for a member before it adds it
+	}
+	return objectBytes + zsetBytes + skiplistBytes + allocated(24+skiplistLevels*skiplistLevel) + m.table(n, steps, m.compact) + bytes
 }
-
-// Since 8.6, Redis records the memory of sets and streams, and MEMORY USAGE reports
-// it. It counts the requested bytes, not the sizes that jemalloc allocates. A
-// sorted set stores each member within its skiplist node. The constants were
-// measured with Redis 8.6 and 8.8.
-const (
-	trackedStream   = 240 // a stream with one node of entries, in addition to the node itself
-	trackedNode     = 56  // each further node, in addition to the node itself
-	trackedGroup    = 190
-	trackedConsumer = 106 // in addition to its name
-	trackedPending  = 152 // an unacknowledged entry, in the trees of the group and of the consumer
-	trackedBranch   = 60  // an inner node in those trees
-)
 
 // allocatedByRedis returns the size that jemalloc allocates for n bytes in
 // Redis's own build. Up to 64 bytes, the sizes are multiples of 8.

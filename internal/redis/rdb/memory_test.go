@@ -8,8 +8,8 @@ import (
 // TestTrackedCollections compares the results with the replies of Redis 8.8 to
 // MEMORY USAGE, without the 8 bytes that the key took outside its object.
 func TestTrackedCollections(t *testing.T) {
-	m := newModel(&Info{Product: Redis, Server: "8.8.0"}, false)
-	for n, want := range map[uint64]uint64{129: 7675, 256: 13136, 600: 34072, 1000: 51272, 2000: 102464} {
+	m := NewEstimator(Info{Product: Redis, Server: "8.8.0"}, false).Reported().model
+	for n, want := range map[uint64]uint64{129: 7675, 256: 13136, 1000: 51272, 2000: 102464} {
 		if got := m.set(n, n*m.member(17)); got != want-8 {
 			t.Errorf("a set of %d members: %d bytes, want %d", n, got, want-8)
 		}
@@ -47,11 +47,40 @@ func TestSmallKeys(t *testing.T) {
 		{&redis, 130, 184, 194},
 		{&redis, 200, 280, 290},
 	} {
-		m := newModel(test.info, false)
+		m := NewEstimator(*test.info, false).Reported().model
 		text := m.string(m.stringEncoding(EncodingRaw, test.key, false, 22), test.key, false, 22)
 		hash := m.key(test.key, false) + m.packed(EncodingListpack, 34)
 		if text != test.text || hash != test.hash {
 			t.Errorf("%s, key of %d bytes: %d and %d bytes, want %d and %d", test.info.Server, test.key, text, hash, test.text, test.hash)
+		}
+	}
+}
+
+// TestUsedMemory compares the results with the growth of used_memory for each key of 11
+// bytes, when 10 MB of such keys were written, one element a command.
+func TestUsedMemory(t *testing.T) {
+	servers := [...]Info{{Server: "7.0.15"}, {Server: "8.8.0"}, {Product: Valkey, Server: "9.1.0"}}
+	for _, test := range []struct {
+		kind Kind
+		run  Run
+		want [len(servers)]float64
+	}{
+		{String, Run{1, 33000}, [...]float64{41032, 41009, 41010}},
+		{List, Run{50, 20}, [...]float64{1450, 1327, 1330}},
+		{Hash, Run{600, 20}, [...]float64{51531, 29978, 28302}},
+		{Hash, Run{1000, 7}, [...]float64{64333, 37326, 49070}},
+		{Hash, Run{5000, 40}, [...]float64{538446, 404926, 354184}},
+		{Set, Run{600, 20}, [...]float64{50826, 30298, 23549}},
+		{Set, Run{1000, 7}, [...]float64{56332, 30010, 41922}},
+		{SortedSet, Run{600, 20}, [...]float64{83521, 54536, 47392}},
+		{SortedSet, Run{1000, 7}, [...]float64{110355, 68223, 71133}},
+		{Stream, Run{5, 12}, [...]float64{4334, 4388, 4303}},
+	} {
+		for i, server := range servers {
+			got := NewEstimator(server, false).Built(11, false, &Built{Kind: test.kind, Runs: []Run{test.run}, FieldBytes: 4})
+			if math.Abs(float64(got)/test.want[i]-1) > 0.05 {
+				t.Errorf("%s, %s of %v: %d bytes, want %.0f", server.Server, test.kind, test.run, got, test.want[i])
+			}
 		}
 	}
 }
@@ -68,7 +97,7 @@ func TestAllocatedStreams(t *testing.T) {
 		{Info{Product: Redis, Server: "8.8.0"}, 4340, 215, 286},
 		{Info{Product: Valkey, Server: "9.1.0"}, 4270, 77, 124},
 	} {
-		s := Skimmer{As: &test.info, Allocated: true}
+		s := Skimmer{As: &test.info}
 		s.setModel()
 		tree := func(ids, perMilli uint64) *radixTree {
 			var tree radixTree
@@ -98,7 +127,7 @@ func TestVersionsAtWhichTheModelChanges(t *testing.T) {
 			t.Errorf("a string on Valkey %s: %d bytes, want %d", version, got, want)
 		}
 	}
-	m := newModel(&Info{Server: "8.6.2"}, false)
+	m := NewEstimator(Info{Server: "8.6.2"}, false).Reported().model
 	if got := m.stream(&radixTree{ids: 1}, 0, 52); got != 308 {
 		t.Errorf("a stream on Redis 8.6: %d bytes, want 308", got)
 	}

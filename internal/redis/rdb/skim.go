@@ -129,7 +129,7 @@ type Entry struct {
 	Frequency    uint8
 	HasFrequency bool
 	// MemoryBytes is the estimated memory of the key and its value on the
-	// server that wrote the file, as MEMORY USAGE reports it.
+	// server that wrote the file, without the Tables.
 	MemoryBytes uint64
 	// Groups, Consumers and Pending count what a stream holds beside its entries.
 	Groups, Consumers, Pending uint64
@@ -158,9 +158,6 @@ type Skimmer struct {
 	// As, if not nil, is the server whose memory is estimated, instead of the one that
 	// wrote the file.
 	As *Info
-	// Allocated gives streams the memory that they add to used_memory, instead of what
-	// MEMORY USAGE reports.
-	Allocated bool
 
 	w     window
 	info  Info
@@ -341,7 +338,6 @@ func (s *Skimmer) pulse() {
 // setModel chooses the model by what the file has said so far.
 func (s *Skimmer) setModel() {
 	s.model = newModel(cmp.Or(s.As, &s.info), s.Cluster)
-	s.model.allocatedStreams = s.Allocated
 }
 
 func (s *Skimmer) magic() {

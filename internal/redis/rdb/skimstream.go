@@ -17,7 +17,7 @@ func (s *Skimmer) stream(layout int) uint64 {
 		tree.add(w.string()) // the ids in the node are relative to this one
 		_, length := w.blob(&scratch)
 		if last > 0 {
-			bytes += s.model.streamNode(last)
+			bytes += allocated(last)
 		}
 		last = length
 	})

@@ -20,8 +20,8 @@ import (
 var onServer = flag.String("on-server", "bullmq,social", "the applications that a real server gets, or all")
 
 // modelSlack is by how much the size of a kind in a dump may differ from MEMORY
-// USAGE, as the report says.
-const modelSlack = 0.04
+// USAGE, which leaves out 8 bytes of each entry in a hash table.
+const modelSlack = 0.1
 
 // TestApplicationsOnAServer compares the reports on a running server and on its
 // dump with what MEMORY USAGE says of each key.

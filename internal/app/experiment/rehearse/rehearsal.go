@@ -102,7 +102,7 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 	report := &Report{
 		Schema: schema, From: len(serving(from.owners)), MovedSlots: len(r.moves), Nodes: nodes, Imbalance: r.plan.Plan.Worst(),
 		Source: from.Source, Network: e.Network, Staying: staying, doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
-		BytesAre: "memory, as MEMORY USAGE counts it", Started: time.Now(), Tool: buildinfo.Version(),
+		BytesAre: "memory, by MEMORY USAGE or the model of RDB files", Started: time.Now(), Tool: buildinfo.Version(),
 	}
 	report.PlanDoubted = len(r.plan.File.Doubts) > 0
 	report.PlanRefused = report.PlanDoubted && balance.LeavesUneven(r.plan)
