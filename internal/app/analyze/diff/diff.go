@@ -16,7 +16,9 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/prefixtree"
 	"slotbench/internal/redis/product"
@@ -261,11 +263,24 @@ func (r *Report) chooseUnit(a, b *keyset.Summary) {
 	case methodsDiffer && other != "" && other == report.Unmodelled(b.Inputs):
 		r.Notices.Addf(onlyOneSized, "A file does not tell the sizes that its keys have on %s, so the keyspaces are compared by the number of keys. "+
 			"To compare bytes, keep a summary of the running server ("+shell.Program("analyze")+" keys URL --partial).", other)
+	case (a.HasModelledMemory() && isMiscounted(b)) || (b.HasModelledMemory() && isMiscounted(a)):
+		r.Notices.Addf(onlyOneSized, "MEMORY USAGE misjudges this server's collections or pending entries, so the keyspaces are compared "+
+			"by the number of keys. To compare bytes, give two RDB files, or add --replication.")
 	default:
 		r.byBytes = true
 		r.Unit = "bytes"
 		r.methodsDiffer = methodsDiffer
 	}
+}
+
+// isMiscounted reports whether sizes from MEMORY USAGE are too far from those of a dump to compare them.
+func isMiscounted(s *keyset.Summary) bool {
+	if s.HasModelledMemory() || s.NoSizes != "" {
+		return false
+	}
+	texts := lists.SumOf(s.Values.Kinds[rdb.String][:], func(t keyset.Total) uint64 { return t.Keys })
+	miscounts := slices.ContainsFunc(s.Servers(), func(server footprint.Server) bool { return server.Miscounts })
+	return (miscounts && texts < s.Keys) || size.DoubtPending(s) != nil
 }
 
 // serverOf returns the product and release of the first dump or running server, or "".

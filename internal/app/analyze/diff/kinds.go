@@ -39,9 +39,10 @@ const (
 )
 
 // If two keysets were measured in different ways, the size of the same key may
-// differ by methodShare of itself, and by methodBytes more.
+// differ by methodShare of itself, and by methodBytes more. MEMORY USAGE of Redis 7.0
+// is 17 % below a dump for sets of short members.
 const (
-	methodShare = 0.15
+	methodShare = 0.2
 	methodBytes = 16
 )
 
