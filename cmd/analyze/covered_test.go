@@ -79,7 +79,7 @@ func TestAPartOfAClusterInEveryCommand(t *testing.T) {
 				t.Errorf("diff: %v, %+v", err, change.Nodes)
 			}
 			for _, args := range [][]string{{"top"}, {"templates"}, {"fit"}, {"dump"}, {"cache", log, nodes, "--policy=allkeys-lru"}} {
-				expect(t, append(args, dumps), "No key is in the slots", "!its keys fit into")
+				expect(t, append(args, dumps), "No key is in the slots", "!its keys fit into", "!times the mean")
 			}
 		})
 	}

@@ -72,7 +72,9 @@ func Divergences(f *Fitted, w *workloads.Workload, s *keyset.Summary, shape Shap
 	if s.HasBytes && !shape.MemoryBytes {
 		lines = append(lines, m.describeSizes(f))
 	}
-	lines = append(lines, describeSlots(s.Bins.BySlot(keyset.Keys, slot.DefaultCount), m.bySlot))
+	if s.Covered(keyset.Keys) == nil { // or the mean would include unknown slots
+		lines = append(lines, describeSlots(s.Bins.BySlot(keyset.Keys, slot.DefaultCount), m.bySlot))
+	}
 	if asked, _ := w.SlotShares(); asked != nil && s.HasOps && !shape.Log.Fits() {
 		apart := 0.0
 		for at, ops := range s.Bins.BySlot(keyset.Ops, slot.DefaultCount) {
