@@ -39,8 +39,8 @@ const (
 	EventDeleted LogEvent = "deleted" // keys that the copy had written and that no longer exist at the source
 	EventEnd     LogEvent = "end"     // the copy is complete
 
-	// EventFound records keys that a run with other filters had written, and that
-	// this run has found unchanged. They count as copied with both filters.
+	// EventFound records keys that a run with other filters or another path had written, and that
+	// this run has found unchanged. They count as copied by both runs.
 	EventFound LogEvent = "found"
 	// EventUnwritten records keys whose new value the target has refused. They keep
 	// a value that a copy wrote earlier.

@@ -136,7 +136,9 @@ func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err 
 			c.tell("the log of earlier copies between these servers is " + c.Log)
 		}
 	}
-	r := &resumeState{owned: c.owned, now: *now}
+	fillsIn := c.OnConflict == Skip && !named
+	hasPath := c.Backup != nil && c.Backup.SharesPath(c.Backup)
+	r := &resumeState{owned: c.owned, now: *now, byPath: fillsIn && hasPath}
 	if c.journal, err = openJournal(c.Log, now.Target, r, c.DryRun); err != nil {
 		return nil, err
 	}
@@ -162,7 +164,7 @@ func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err 
 	}
 	r.start(now)
 	c.relation = r.relation
-	c.restores = r.moved && c.OnConflict == Skip && !named
+	c.restores = r.moved && fillsIn
 	c.others = newOtherLogs(now, logs, c.Log)
 	if c.declared || (!named && c.Backup != nil) {
 		c.others.lendTo(c.owned)

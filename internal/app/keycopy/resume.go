@@ -16,6 +16,7 @@ import (
 type resumeState struct {
 	owned   *owned
 	now     LogLine            // first line of the run that reads the log
+	byPath  bool               // that run deletes only keys that came from its own path
 	begin   *LogLine           // first line of the latest run; earlier runs may name other nodes
 	pending map[int64][]LogKey // batches not yet logged as written
 	twice   map[uint64]bool    // hashes of keys whose last value is unknown: they were written twice, or refused
@@ -34,6 +35,9 @@ func (r *resumeState) start(l *LogLine) {
 	r.ties = 0
 	if l.Schema > 1 && l.Filters != r.now.Filters {
 		r.ties = otherFilters
+	}
+	if r.byPath && l.Backup != nil && !l.Backup.SharesPath(r.now.Backup) {
+		r.ties |= otherPath
 	}
 	if l.Backup == nil || r.now.Backup == nil || l.Backup.Content != r.now.Backup.Content {
 		r.mixed = true
@@ -110,9 +114,9 @@ func (r *resumeState) line(l *LogLine) error {
 		}
 	case EventFound:
 		for _, k := range l.Keys {
-			if at := o.hash(k.Name); r.ties&otherFilters == 0 {
-				o.setTies(at, o.ties[at]&^otherFilters)
-			}
+			at := o.hash(k.Name)
+			ended := (otherFilters | otherPath) &^ r.ties
+			o.setTies(at, o.ties[at]&^ended)
 		}
 	case EventWritten:
 		for _, k := range r.pending[l.Batch] {

@@ -114,10 +114,11 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 	if (!isRunning || c.declared) && seemsForeign(c.relation.Proof, int(c.owned.common.Load()), len(gone)) {
 		c.source.Suspect = allSlots
 	}
-	if c.restores {
+	lacking := len(gone)
+	maps.DeleteFunc(gone, func(_ uint64, mirrored bool) bool { return !mirrored })
+	if kept := lacking - len(gone); kept > 0 {
 		c.warn(restoredKeysKept.Newf("copied keys that this backup lacks stay on the target (%d), because with --on-conflict skip only "+
-			"a backup at the same path deletes keys. To delete them, pass --log %s", len(gone), shell.Word(c.Log)))
-		return nil
+			"a backup at the same path deletes keys. To delete them, pass --log %s", kept, shell.Word(c.Log)))
 	}
 	suspect := c.source.Suspect
 	if !flushed && c.Kinds == nil {
@@ -155,6 +156,7 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 
 // findGone returns the hashes of the copied keys that the target has and the
 // source lacks, and their number in each slot. It disowns keys that both lack.
+// A restored key, which must stay, maps to false and counts in no slot.
 func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bool, bySlot *perSlot, err error) {
 	holds, done, err := from.holds(ctx)
 	if err != nil {
@@ -190,8 +192,11 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 			return err
 		}
 		for _, name := range present {
-			gone[c.owned.hash(name)] = true
-			bySlot[slot.Of(name)]++
+			mirrored := !c.restores && !c.owned.hasTie(name, otherPath)
+			gone[c.owned.hash(name)] = mirrored
+			if mirrored {
+				bySlot[slot.Of(name)]++
+			}
 		}
 		return c.forgetKeys(slices.DeleteFunc(absent, func(name []byte) bool { return c.owned.hasTie(name, otherFilters) }))
 	})

@@ -58,6 +58,18 @@ func TestRestoringFromTwoBackups(t *testing.T) {
 	target.want(t, numbered("k", 3))
 }
 
+// TestRestoredKeysOutlastALaterSave deletes k3, which both paths had, and the key that only Tuesday's had.
+func TestRestoredKeysOutlastALaterSave(t *testing.T) {
+	target := emptyTarget(t)
+	target.mustCopy(t, writeDump(t, "mon/dump.rdb", numbered("k", 4, "monday", "v"), 0, ""), skip)
+	target.mustCopy(t, writeDump(t, "tue/dump.rdb", numbered("k", 4, "tuesday", "v"), 1, ""), skip)
+	for day := 2; day < 4; day++ {
+		r := target.mustCopy(t, writeDump(t, "tue/dump.rdb", numbered("k", 3), day, ""), skip)
+		wantWarning(t, r, "stay on the target (1)")
+		target.want(t, numbered("k", 3, "monday", "v"))
+	}
+}
+
 // TestStaleSaveInARotation copies Monday's file again a week later, since its backup job has failed.
 func TestStaleSaveInARotation(t *testing.T) {
 	for _, log := range []string{"", "nightly.jsonl"} {

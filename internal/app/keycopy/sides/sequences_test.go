@@ -120,12 +120,13 @@ type drawnSource struct {
 	days   []keyspace
 	open   func(day int) string // returns the argument for the data of a day
 	live   bool                 // it has only today's data
-	moves  bool                 // each day has another path
 	log    string               // is typed
 	stable int                  // the number of further keys, which never change
 
-	copiedDay int  // of the save that its log stands for
-	wentBack  bool // an older save has got a log of its own
+	path      string // of its last copy
+	moved     bool   // that save has come from another path than the one before
+	copiedDay int    // of the save that its log stands for
+	wentBack  bool   // an older save has got a log of its own
 }
 
 // evolve adds a day. No value is that of another source.
@@ -154,6 +155,7 @@ type writing struct {
 	source  *drawnSource
 	day     int
 	filters map[int]bool
+	paths   map[string]bool // that had the value; true if the log must know that
 }
 
 // TestSequencesOfCopies draws copies from several sources into one target, and judges each by a
@@ -185,7 +187,7 @@ type model struct {
 // drawSources chooses three of the ways in which a source can be known again. The files share their base names.
 func (m *model) drawSources(live *testServer) {
 	for name, way := range m.random.Perm(7)[:3] {
-		s := &drawnSource{live: way == 0, moves: way == 2 || way == 3 || way > 4}
+		s := &drawnSource{live: way == 0}
 		switch way {
 		case 5: // only its keys identify it
 			s.stable = 60
@@ -202,9 +204,9 @@ func (m *model) drawSources(live *testServer) {
 			case 2:
 				return writeDump(m.t, firstDay.AddDate(0, 0, day).Format("backups/2006-01-02/dump.rdb"), s.days[day], day, "")
 			case 3:
-				return writeDump(m.t, fmt.Sprintf("night-%d/dump.rdb", day), s.days[day], day, strings.Repeat("a", 40))
+				return writeDump(m.t, fmt.Sprintf("night-%d/dump.rdb", day/2), s.days[day], day, strings.Repeat("a", 40))
 			case 5, 6: // few logs of one base name are compared by their keys
-				return writeDump(m.t, fmt.Sprintf("server-%d/night-%d/save.rdb", name, day), s.days[day], day, "")
+				return writeDump(m.t, fmt.Sprintf("server-%d/night-%d/save.rdb", name, day/2), s.days[day], day, "")
 			}
 			return filepath.Dir(writeDump(m.t, "data/dump.rdb", s.days[day], day, "")) // as a folder
 		}
@@ -268,7 +270,7 @@ func (m *model) step() {
 		}
 		return
 	}
-	c.advance()
+	c.advance(argument)
 	if err != nil {
 		t.Log(err)
 	} else if planned.Keys != r.Keys || planned.Replaced != r.Replaced || planned.Updated != r.Updated || planned.Deleted != r.Deleted {
@@ -301,8 +303,10 @@ func (c *drawnCopy) onlyAdds() bool {
 }
 
 // advance records that a copy was not refused.
-func (c *drawnCopy) advance() {
+func (c *drawnCopy) advance(path string) {
 	s := c.source
+	s.moved = (s.path != "" && path != s.path) || (s.moved && c.day == s.copiedDay)
+	s.path = path
 	s.wentBack = s.wentBack || (c.older && s.log == "")
 	if !c.onlyAdds() {
 		s.copiedDay = c.day
@@ -315,10 +319,20 @@ func (m *model) updates(c *drawnCopy, key string) bool {
 	return w != nil && w.source == c.source && (w.day <= c.day || c.source.log != "") && !c.onlyAdds()
 }
 
+// restores reports whether a copy deletes only keys that came from its own path.
+func (c *drawnCopy) restores() bool {
+	return c.source.log == "" && c.options.OnConflict == keycopy.Skip
+}
+
 // deletes reports whether a copy may delete a key.
 func (m *model) deletes(c *drawnCopy, key string) bool {
-	restores := c.source.moves && c.source.log == "" && c.options.OnConflict == keycopy.Skip
-	return !restores && m.updates(c, key) && m.written[key].filters[c.filter] && c.source.days[c.day][key] == ""
+	if !m.updates(c, key) {
+		return false
+	}
+	_, hadPath := m.written[key].paths[c.source.path]
+	moved := c.source.moved && !c.source.wentBack // each of several logs has its own last path
+	stays := c.restores() && (moved || !hadPath)
+	return !stays && m.written[key].filters[c.filter] && c.source.days[c.day][key] == ""
 }
 
 // checkLosses checks that a copy was allowed each change to what the target had, and counts them.
@@ -358,7 +372,7 @@ func (m *model) checkProgress(c *drawnCopy, before, after keyspace, failure erro
 		}
 	}
 	for key := range after {
-		if m.deletes(c, key) && !c.source.wentBack {
+		if m.deletes(c, key) && !c.source.wentBack && (!c.restores() || m.written[key].paths[c.source.path]) {
 			m.t.Errorf("%s stays after a complete copy", key)
 		}
 	}
@@ -372,10 +386,11 @@ func (m *model) update(c *drawnCopy, before, after keyspace) {
 		switch w := m.written[key]; {
 		case after[key] != value:
 		case before[key] != value, w == nil && replaces:
-			m.written[key] = &writing{c.source, c.day, map[int]bool{c.filter: true}}
+			m.written[key] = &writing{c.source, c.day, map[int]bool{c.filter: true}, map[string]bool{c.source.path: true}}
 		case m.updates(c, key), replaces:
 			w.day = min(w.day, c.day)
 			w.filters[c.filter] = true
+			w.paths[c.source.path] = w.paths[c.source.path] || c.restores()
 		}
 	}
 }
