@@ -53,7 +53,7 @@ append-only file, to a running cluster or server. Values, types and times to
 live arrive as they are, also in a cluster with other nodes, and between Redis
 and Valkey. SOURCE may also be a folder or an archive with the backup of a
 cluster or a snapshot of Dragonfly, each file of such a backup, or - for
-standard input.
+standard input. A repeated copy deletes copied keys that SOURCE no longer has.
 
 copy changes nothing on the source. It overwrites the target's own keys only if
 you ask for it: by default it stops at the first key that already exists.

@@ -252,7 +252,7 @@ func TestHelpText(t *testing.T) {
 		{"--help", 45, []string{"loadgen redis://HOST:PORT", "versus local:redis local:valkey", "Studies: ", "workloads", "report", "up, ", "--help-all"}},
 		{"run --help", 90, []string{"System:", "--rate", "--runs", "--gate", "--help-all"}},
 		{"capacity --help", 90, []string{"Options:", "--target"}},
-		{"copy --help", 80, []string{"csv-summary"}},
+		{"copy --help", 80, []string{"csv-summary", "A repeated copy deletes"}},
 		{"--help-all", 500, []string{"totals", "gossip  ", "--tls-ca"}},
 		{"run --help-all", 500, []string{"Exit codes", "--client-cpus"}},
 	} {
