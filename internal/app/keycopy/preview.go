@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"slotbench/internal/base/lists"
@@ -13,21 +13,21 @@ import (
 	"slotbench/targets/admin"
 )
 
-// maxComparedLogs limits the logs whose keys are compared with a backup. Each costs a reading
-// of both, and a loop over the shards of a cluster leaves a log for each.
-const maxComparedLogs = 3
-
 // reconsider returns the log of a backup that only its keys identify, as through a pipe, or
 // else the chosen one. It refuses an older save before that gets a log of its own.
 func (c *copying) reconsider(ctx context.Context, from Source, now *LogLine, logs []foundLog, chosen foundLog) (foundLog, error) {
 	logs = slices.SortedFunc(slices.Values(logs), func(a, b foundLog) int { return b.modified.Compare(a.modified) })
 	candidates := slices.DeleteFunc(slices.Clone(logs), func(l foundLog) bool { return !l.mayBeOf(now, chosen.begin) })
-	best := 0
-	for _, l := range candidates[:min(len(candidates), maxComparedLogs)] {
-		same, logged, err := c.countUnchanged(ctx, from, &l)
-		if err != nil {
+	var saved map[uint64]version
+	if len(candidates) > 0 {
+		var err error
+		if saved, err = c.readVersions(ctx, from); err != nil {
 			return chosen, err
 		}
+	}
+	best := 0
+	for _, l := range candidates {
+		same, logged := l.countUnchanged(c.owned, saved)
 		if 2*same > logged && same > best { // an attempt that ended with a conflict leaves a log with few keys
 			chosen, best = l, same
 		}
@@ -54,26 +54,35 @@ func (l *foundLog) mayBeOf(now, rival *LogLine) bool {
 	return rival == nil || (hadPath && rival.relationTo(last).Older)
 }
 
-// countUnchanged returns how many of the keys in a log a backup has unchanged, whatever the filters.
-func (c *copying) countUnchanged(ctx context.Context, from Source, l *foundLog) (_, logged int, err error) {
-	var same atomic.Int64
-	err = l.read(c.owned, func(_ *journal, keys *owned) error {
-		logged = len(keys.earlier)
-		return c.preview(ctx, from, Options{}, func(items []item) error {
-			for _, i := range items {
-				if !keys.isLeft(i.key) {
-					continue
-				}
-				v := i.version()
-				s := targetValue{sums: [2]uint64{v.sum}, value: v.value, expireMillis: v.expireMillis, nowMillis: time.Now().UnixMilli()}
-				if authorOf(&s, keys.history.of(keys.hash(i.key)), false) == byCopy {
-					same.Add(1)
-				}
-			}
-			return nil
-		})
+// readVersions returns the values in a backup by the hashes of their keys, whatever the filters.
+func (c *copying) readVersions(ctx context.Context, from Source) (map[uint64]version, error) {
+	var mu sync.Mutex
+	saved := map[uint64]version{}
+	return saved, c.preview(ctx, from, Options{}, func(items []item) error {
+		for _, i := range items {
+			v := i.version()
+			mu.Lock()
+			saved[c.owned.hash(i.key)] = v
+			mu.Unlock()
+		}
+		return nil
 	})
-	return int(same.Load()), logged, err
+}
+
+// countUnchanged returns how many of the keys in a log a backup has unchanged.
+func (l *foundLog) countUnchanged(like *owned, saved map[uint64]version) (same, logged int) {
+	_ = l.read(like, func(_ *journal, keys *owned) error {
+		logged = len(keys.earlier)
+		for at := range keys.earlier {
+			v, has := saved[at]
+			s := targetValue{sums: [2]uint64{v.sum}, value: v.value, expireMillis: v.expireMillis, nowMillis: time.Now().UnixMilli()}
+			if has && authorOf(&s, keys.history.of(at), false) == byCopy {
+				same++
+			}
+		}
+		return nil
+	})
+	return same, logged
 }
 
 // refuseOlder returns the error for a save that is older than the newest in a log. There is none

@@ -157,3 +157,16 @@ func TestPipeAfterARestore(t *testing.T) {
 	night(2, numbered("k", 5, "lost", "v", "k0", "changed"))
 	target.want(t, numbered("k", 6, "lost", "v", "k0", "changed"))
 }
+
+func TestManyServersThroughPipes(t *testing.T) {
+	target := emptyTarget(t)
+	for day := range 2 {
+		want := keyspace{}
+		for _, server := range []string{"a", "b", "c", "d", "e"} {
+			keys := numbered(server, 4-day)
+			maps.Copy(want, keys)
+			target.mustCopy(t, piped(t, writeDump(t, server, keys, day, "")), keycopy.Options{})
+		}
+		target.want(t, want)
+	}
+}

@@ -205,7 +205,7 @@ func (m *model) drawSources(live *testServer) {
 				return writeDump(m.t, firstDay.AddDate(0, 0, day).Format("backups/2006-01-02/dump.rdb"), s.days[day], day, "")
 			case 3:
 				return writeDump(m.t, fmt.Sprintf("night-%d/dump.rdb", day/2), s.days[day], day, strings.Repeat("a", 40))
-			case 5, 6: // few logs of one base name are compared by their keys
+			case 5, 6:
 				return writeDump(m.t, fmt.Sprintf("server-%d/night-%d/save.rdb", name, day/2), s.days[day], day, "")
 			}
 			return filepath.Dir(writeDump(m.t, "data/dump.rdb", s.days[day], day, "")) // as a folder
