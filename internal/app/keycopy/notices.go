@@ -16,6 +16,7 @@ var (
 	olderSave         = notice.Define("copy_older_save", notice.Warning)
 	keysOfOtherSource = notice.Define("copy_keys_of_other_source", notice.Warning)
 	sourceDeclared    = notice.Define("copy_source_declared", notice.Warning)
+	sourceByKeys      = notice.Define("copy_source_known_by_keys", notice.Warning)
 	oldLogContinued   = notice.Define("copy_old_log_continued", notice.Warning)
 	typeDeletesNone   = notice.Define("copy_type_deletes_nothing", notice.Warning)
 	otherLogStale     = notice.Define("copy_other_log_stale", notice.Warning)

@@ -25,12 +25,18 @@ func (c *copying) reconsider(ctx context.Context, from Source, now *LogLine, log
 			return chosen, err
 		}
 	}
-	best := 0
+	var best, bestLogged int
 	for _, l := range candidates {
 		same, logged := l.countUnchanged(c.owned, saved)
 		if 2*same > logged && same > best { // an attempt that ended with a conflict leaves a log with few keys
 			chosen, best = l, same
+			bestLogged = logged
 		}
+	}
+	if best > 0 {
+		c.warn(sourceByKeys.Newf("only its keys suggest that this backup continues %s: it has %d of the %d logged keys unchanged. "+
+			"The others may be updated or deleted. If it is of another server, --log with a new name keeps the sources apart",
+			chosen.path, best, bestLogged))
 	}
 	for _, l := range logs {
 		r := now.relationTo(l.begin)

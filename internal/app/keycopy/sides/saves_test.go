@@ -170,3 +170,20 @@ func TestManyServersThroughPipes(t *testing.T) {
 		target.want(t, want)
 	}
 }
+
+// TestWarningOfSharedKeys has two servers with the same seed data.
+func TestWarningOfSharedKeys(t *testing.T) {
+	target := emptyTarget(t)
+	first := numbered("seed", 3, "eu", "v")
+	target.mustCopy(t, writeDump(t, "eu/dump.rdb", first, 0, ""), keycopy.Options{})
+	var whenTold keyspace
+	r := target.mustCopy(t, writeDump(t, "us/dump.rdb", numbered("seed", 3, "us", "v"), 1, ""), keycopy.Options{Tell: func(text string) {
+		if strings.Contains(text, "3 of the 4 logged keys") {
+			whenTold = target.keys()
+		}
+	}})
+	wantWarning(t, r, "--log with a new name")
+	if !maps.Equal(whenTold, first) {
+		t.Errorf("at the warning the target has %v, want %v", whenTold, first)
+	}
+}
