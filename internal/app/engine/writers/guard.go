@@ -214,6 +214,9 @@ func (o Options) findWrites(ctx context.Context, t *tracking) error {
 	case c.groupCalls > 0 && !(o.UsesGroups && t.underLoad):
 		return fmt.Errorf("%w (%s of consumer groups, such as XREADGROUP or XACK)", ErrFound, human.Counted(c.groupCalls, "command"))
 	case changes > c.vanishedKeys:
+		if written := t.changedNonHash(ctx); written != "" {
+			return fmt.Errorf("%w (the key %.60q has changed)", ErrFound, written)
+		}
 		return fmt.Errorf("keys such as %.60q have changed, perhaps because hash fields expired", key)
 	case changes > 0 && o.KeysVanish && t.underLoad:
 		return fmt.Errorf("the key %.60q has changed, perhaps by expiry or eviction", key)

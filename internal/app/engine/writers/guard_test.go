@@ -236,9 +236,15 @@ func TestExpiringFieldsHideNoWriter(t *testing.T) {
 		g.Restart(t.Context())
 		send(t, other, "DEBUG SET-ACTIVE-EXPIRE 1")
 		other.Await(":1", "HLEN", "visit")
-		send(t, other, "SET order 1")
-		if err := g.Check(t.Context()); err == nil {
-			t.Error("the write passes for an expiry")
+		for _, step := range []struct{ commands, want string }{
+			{"HSET visit lasting 2", unknown},
+			{"SET order 1", found},
+			{"ACL SETUSER default -type", unknown},
+		} {
+			send(t, other, step.commands)
+			if err := g.Check(t.Context()); outcome(err) != step.want {
+				t.Errorf("after %s: %v, want %s", step.commands, err, step.want)
+			}
 		}
 		send(t, other, "MSET a 1 b 1 c 1 d 1 e 1")
 		if err := g.Check(t.Context()); outcome(err) != found {

@@ -18,6 +18,9 @@ import (
 // replyLimit is the longest wait for a server's reply.
 const replyLimit = 5 * time.Second
 
+// maxTyped limits the latest changes whose keys are asked for their type.
+const maxTyped = 1000
+
 // errInterrupted means that a tracking may have missed changes.
 var errInterrupted = errors.New("the watch on their keys was interrupted")
 
@@ -36,6 +39,8 @@ type tracking struct {
 	mu      sync.Mutex
 	changes int64  // to keys of others
 	key     string // the first of them
+
+	typeCommands [][]string // for the latest of them; guarded by mu
 }
 
 // startTracking connects to the primary, or if onReplica to a replica that allows it. It ignores
@@ -158,6 +163,27 @@ func (t *tracking) count(key []byte) {
 	if t.changes++; t.changes == 1 {
 		t.key = string(key)
 	}
+	t.typeCommands = append(t.typeCommands[max(0, len(t.typeCommands)+1-maxTyped):], []string{"TYPE", string(key)})
+}
+
+// changedNonHash returns a changed key that exists and is no hash, or "" if none is known. No expiry explains it.
+func (t *tracking) changedNonHash(ctx context.Context) string {
+	t.mu.Lock()
+	commands := t.typeCommands
+	t.mu.Unlock()
+	conn, err := nodes.Connect(ctx, t.access, t.primary)
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	conn.ReadTimeout = replyLimit
+	types, _ := conn.Exchange(commands...)
+	for n, reply := range types {
+		if reply.Kind == resp.Simple && reply.Text != "hash" && reply.Text != "none" {
+			return commands[n][1]
+		}
+	}
+	return ""
 }
 
 // changed returns the number of changes to keys of others, and the first key.
