@@ -296,6 +296,7 @@ func (p *program) readDumps(ctx context.Context, o *cacheOptions, dumps []string
 		return fmt.Errorf("%s: KEYSPACE must have keys with their sizes: want an RDB file, a running server, or CSV with a column bytes",
 			strings.Join(lists.Map(dumps, keyset.Redacted), ", "))
 	}
+	o.report.Covered = s.Covered(keyset.Keys)
 	o.slots.keys = s.Bins.BySlot(keyset.Keys, slot.DefaultCount)
 	if o.report.Filter == "" {
 		o.report.Observed = observedIn(s)

@@ -73,6 +73,8 @@ func TestAPartOfAClusterInEveryCommand(t *testing.T) {
 			expectNoPlan(t, "size", dumps, "--node-memory=1gb", "--save-plan", filepath.Join(t.TempDir(), "plan"))
 			expect(t, []string{"size", dumps, "--node-memory=1gb"}, "For a part of a cluster")
 			expect(t, []string{"schemes", dumps, "--timing=1ms", "--format=json"}, "hash_slots_left_out", `!"hash slots"`)
+			expect(t, []string{"diff", summary, dumps}, "For a part of a cluster")
+			expect(t, []string{"cache", log, dumps, "--policy=allkeys-lru"}, "For a part of a cluster")
 			var change diff.Report
 			text, _ := analyzeOK(t, "", "diff", summary, dumps, nodes, "--format=json")
 			if err := json.Unmarshal([]byte(text), &change); err != nil || len(change.Nodes) != len(shards) {
@@ -108,4 +110,78 @@ func TestLogsOfSixNodesAreSixNodes(t *testing.T) {
 		t.Errorf("want a skew of %.3f, got %+v", want, r.Skew.Ops)
 	}
 	expect(t, append([]string{"keys"}, logs[1:]...), "among the 5 covered nodes", "#missing_requests", "!#missing_keys", "!#slots_without_owner")
+}
+
+func TestUnreachableNodesAreUnknown(t *testing.T) {
+	testkit.Long(t)
+	url, _, _ := unbalancedCluster(t)
+	all := keysReport(t, "", url).Nodes
+	lost := all[len(all)-1].Addr
+	code, stdout, stderr := analyze(t, "", "keys", url, "--map", fmt.Sprint(lost, "=127.0.0.1:", testkit.Port(t)))
+	if code != exitFailed || !strings.Contains(stdout, "A part of a cluster: only") || strings.Contains(stdout, "analyze plan") {
+		t.Errorf("exit %d: %s%s", code, stderr, stdout)
+	}
+}
+
+// threeOfFour returns the RDB files and the topology of four nodes, of which the last is empty.
+func threeOfFour(t *testing.T) (dumps []string, topology string) {
+	for node := range 4 {
+		var keys []stored
+		if node < 3 {
+			keys = shard(numbered("user:%d", 1200, 10), node, 4)[:250]
+		}
+		dumps = append(dumps, writeFile(t, fmt.Sprint(node, ".rdb"), string(rdbOf(keys))))
+		topology += fmt.Sprintf("%040d 127.0.0.1:%d@1 master - 0 0 1 connected %d-%d\n", node, 7000+node, node*4096, node*4096+4095)
+	}
+	return dumps, writeFile(t, "nodes", topology)
+}
+
+func TestEmptyFilesCountAgainstNodes(t *testing.T) {
+	testkit.Long(t)
+	dumps, topology := threeOfFour(t)
+	summaries := lists.Map(dumps, func(dump string) string { return writeFile(t, "part", expect(t, []string{"keys", "--partial", dump})) })
+	var stats strings.Builder
+	for at := range 16384 {
+		fmt.Fprintf(&stats, "%d\nkey-count\n%d\n", at, 1-at/12288)
+	}
+	for _, inputs := range [][]string{dumps, summaries, {writeFile(t, "stats", stats.String())}} {
+		expect(t, append([]string{"keys", "--topology", topology}, inputs...), "Slot skew: 1.33")
+	}
+	expectNoPlan(t, "plan", dumps[0], dumps[3], "--topology", topology)
+	grown := writeFile(t, "nodes", readFile(t, topology)+fmt.Sprintf("%040d 127.0.0.1:7004@1 master - 0 0 1 connected\n", 4))
+	expectNoPlan(t, append([]string{"plan", "--topology", grown}, dumps...)...)
+}
+
+func TestExportsOfAPartStayAPart(t *testing.T) {
+	testkit.Long(t)
+	dumps, topology := threeOfFour(t)
+	rows := func(args ...string) string {
+		return writeFile(t, "rows.csv", expect(t, append([]string{"dump"}, args...)))
+	}
+	expect(t, []string{"keys", rows(dumps[1], "--topology", topology)}, "A part of a cluster", "!covered nodes")
+	expect(t, []string{"keys", rows(dumps[0], dumps[3], "--topology", topology)}, "A part of a cluster", "!covered nodes")
+	expect(t, []string{"keys", rows(dumps...)}, "Slot skew: 1.33")
+	expect(t, []string{"keys", rows(append(dumps, "--topology", topology)...)}, "Slot skew: 1.33")
+	if n := strings.Count(csvRows(t, "slots", "", dumps[1]), "\n"); n < 3900 || n > 4096 {
+		t.Errorf("%d rows for a node with 4096 slots", n)
+	}
+}
+
+func TestSizeByTheLogOfOneNode(t *testing.T) {
+	testkit.Long(t)
+	all := numbered("user:%d", 900, 10)
+	args := []string{"size", writeKeys(t, all), logOfReads(t, "log", shard(all, 1, 3)), "--node-memory=1gb", "--rate=300k", "--node-rate=80k"}
+	expect(t, args, "For a part of a cluster", "!only after a slot migration")
+	expectNoPlan(t, append(args, "--save-plan", filepath.Join(t.TempDir(), "plan"))...)
+}
+
+func TestTheLogOfAnIdleNode(t *testing.T) {
+	logs := []string{writeFile(t, "idle.log", "OK\n")}
+	for node := range 3 {
+		logs = append(logs, logOfReads(t, fmt.Sprint(node, ".log"), shard(numbered("user:%d", 1200, 10), node, 4)[:250]))
+	}
+	expect(t, append([]string{"keys"}, logs...), "!#slots_without_owner")
+	if r := keysReport(t, "", logs...); r.Keys != 750 || len(r.Nodes) != 4 || r.CoveredSlots != "" {
+		t.Errorf("%d keys on %d nodes, in the slots %q", r.Keys, len(r.Nodes), r.CoveredSlots)
+	}
 }

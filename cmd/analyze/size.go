@@ -289,8 +289,8 @@ func (p *program) size(ctx context.Context, o *sizeOptions, inputs []string) err
 		return err
 	case summary.Partial:
 		return errors.Join(err, errors.New("the inputs were not read to their end, so any answer would be too small"))
-	case o.planFile != "" && summary.Covered(keyset.Bytes) != nil:
-		return errors.Join(err, fmt.Errorf("--save-plan: %s", summary.Covered(keyset.Bytes)))
+	case o.planFile != "" && o.assumed.Covered(summary) != nil:
+		return errors.Join(err, fmt.Errorf("--save-plan: %s", o.assumed.Covered(summary)))
 	}
 	o.assumed.Arguments = lists.Map(inputs, keyset.Redacted)
 	placed := p.progress.Watch(live.Step("placing the slots"))

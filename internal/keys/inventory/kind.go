@@ -162,6 +162,8 @@ func trafficIn(head []byte) kind {
 	in := bufio.NewReaderSize(bytes.NewReader(head), unpack.PeekBytes)
 	r, err := traffic.NewReader(in, traffic.Options{HeadBytes: unpack.PeekBytes, MaxLineBytes: unpack.PeekBytes})
 	switch {
+	case traffic.IsIdleMonitor(head):
+		return monitorLog
 	case err != nil:
 		return unknown
 	case r.Format() == traffic.Monitor:

@@ -20,6 +20,8 @@ type Layout struct {
 	From string
 	// Guessed is set if there are such slots.
 	Guessed bool
+
+	emptyFiles int // the saves without keys that exported rows name
 }
 
 // Holders returns the node of a topology that has written each path. It returns nil unless the
@@ -210,6 +212,9 @@ func (v *Inventory) SlotsGuessed() bool { return v.Layout != nil && v.Layout.Gue
 
 // EmptySaves returns the number of Saves without keys, if there are several.
 func (v *Inventory) EmptySaves() int {
+	if v.Layout != nil && len(v.Saves) == 0 {
+		return v.Layout.emptyFiles
+	}
 	return len(filtered(v.Saves, func(s *Save) bool { return s.bySlot != nil && s.keys == 0 && !s.damaged }))
 }
 

@@ -31,12 +31,13 @@ func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []u
 	holders := make([]*Save, slot.DefaultCount)
 	for _, f := range files {
 		s := &Save{file: f, naming: naming{name: v.Name(f.path)}}
-		for at, keys := range count(f.path, f.kind == summary) {
+		bySlot := count(f.path, f.kind == summary)
+		for at, keys := range bySlot {
 			if keys > 0 && !s.claim(slot.Slot(at), holders) {
 				return
 			}
 		}
-		if s.keys == 0 {
+		if s.keys == 0 && (bySlot == nil || f.kind != monitorLog) { // a node may be idle
 			return
 		}
 		shards = append(shards, s)
@@ -96,6 +97,12 @@ func (v *Inventory) FindNodesInRows(nodesIn func(path string) *RowNodes) {
 	}
 	if len(shards) > 1 {
 		v.Layout = v.inferredLayout(shards, func(saves []*Save) []slot.Node { return lists.Map(namesOf(saves), clustermap.NodeNamed) })
+		if t := v.Layout.Owners; t.Slots(slot.NoOwner) > 0 { // only the name of a file shows that a node without keys was read; these come last
+			t.Nodes = slices.DeleteFunc(t.Nodes, func(n slot.Node) bool {
+				return slices.ContainsFunc(shards, func(s *Save) bool { return s.keys == 0 && n.Port > 0 && s.name == n.Addr() })
+			})
+			v.Layout.emptyFiles = len(t.Nodes) - len(filtered(shards, func(s *Save) bool { return s.keys > 0 }))
+		}
 	}
 }
 

@@ -3,9 +3,11 @@ package keyset
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"slotbench/internal/keys/inventory"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 )
 
 // nodeFiles is what the inventory knows about the nodes that have written the inputs.
@@ -22,7 +24,19 @@ type Covered []slot.Range
 // Covered returns the slots whose load by a measure is known. Those of a node with a file are, even if it is empty.
 func (s *Summary) Covered(m Measure) Covered {
 	n, gaps := s.nodes, s.keyGaps()
-	if n.emptySaves >= len(gaps) && (n.layout == nil || n.layout.From == "") { // a topology has accounted for them
+	described := n.layout != nil && n.layout.From != "" // that topology has accounted for the empty files
+	empty, idle, listedSlots := 0, 0, int64(0)
+	for _, in := range s.Inputs {
+		switch {
+		case in.Format == SlotStats:
+			listedSlots += in.Lines
+		case in.Format == RDB && in.Lines == 0 && !strings.Contains(in.Name, ".base."): // commands follow the base of an append-only folder
+			empty++
+		case in.Format == Monitor && in.Lines <= 1 && !in.Period.Known():
+			idle++
+		}
+	}
+	if listedSlots >= int64(slot.DefaultCount) || (!described && max(empty, n.emptySaves) >= s.filesToFill(gaps, Keys)) {
 		gaps = nil
 	}
 	const known = 0
@@ -40,13 +54,36 @@ func (s *Summary) Covered(m Measure) Covered {
 	}
 	logs := slices.DeleteFunc(slices.Clone(s.Inputs), func(in Note) bool { return in.Format != Monitor })
 	allLogged := n.owners != nil && n.owners.Slots(slot.NoOwner) == 0 && len(logs) == len(n.owners.Nodes)
-	if (m == Ops || s.hasOnly(Monitor)) && !allLogged {
+	if (m == Ops || s.hasOnly(Monitor)) && !allLogged && idle < s.filesToFill(s.requestGaps(), Ops) {
 		set(s.requestGaps(), slot.NoOwner)
 	}
-	if s.cannotLackNodes() || t.Slots(slot.NoOwner) == 0 {
+	set(s.unread, slot.NoOwner)
+	if (s.cannotLackNodes() && s.unread == nil) || t.Slots(slot.NoOwner) == 0 {
 		return nil
 	}
 	return t.Owned(known)
+}
+
+// filesToFill returns how many empty files it takes to explain some gaps. A node without slots writes one too.
+func (s *Summary) filesToFill(gaps []slot.Range, m Measure) int {
+	n := s.nodes
+	if n.owners == nil || n.owners.Slots(slot.NoOwner) > 0 {
+		return len(gaps)
+	}
+	inUse := map[int]bool{}
+	for at, load := range s.Bins.BySlot(m, n.owners.Count()) {
+		if load > 0 {
+			inUse[n.owners.Owner(slot.Slot(at))] = true
+		}
+	}
+	return max(1, len(n.owners.Nodes)-len(inUse))
+}
+
+// UseTopology tells Covered the real nodes, if Options.Owners has not.
+func (s *Summary) UseTopology(t *slot.Topology) {
+	if t != nil && t != s.nodes.owners {
+		s.nodes.owners, s.nodes.holders = t, nil
+	}
 }
 
 // Holds reports whether a slot is covered.
@@ -76,6 +113,14 @@ func (c Covered) Unknown(t *slot.Topology) (nodes []int) {
 // String says which slots are covered, and what to give instead.
 func (c Covered) String() string {
 	return fmt.Sprintf("the input covers only the slots %s; give the files of all primaries, or the cluster's URL", inventory.DescribeGaps(c))
+}
+
+// Lead returns the line that begins a report on a part, or nothing for a whole cluster.
+func (c Covered) Lead() []human.Line {
+	if c == nil {
+		return nil
+	}
+	return human.Say(fmt.Sprintf("For a part of a cluster: %s.", c))
 }
 
 // CheckPlan returns an error if a plan for some nodes would take unknown ones for empty.

@@ -112,6 +112,7 @@ var recognisers = []recogniser{
 	{AOF, looksLikeCommands},
 	{RESP, resp.LooksRESP},
 	{Monitor, traffic.BeginsWithMonitor},
+	{Monitor, traffic.IsIdleMonitor},
 	{Numbered, numberedLine.Match},
 	{JSON, looksLikeJSON},
 	{JSONList, looksLikeJSONList},

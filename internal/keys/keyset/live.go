@@ -79,6 +79,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 	}
 	var mu sync.Mutex
 	var losses impact.Meter
+	var done []int
 	err = cluster.EachNode(ctx, t, func(i int, options redisclient.Options) error {
 		if isEmpty(t, i) {
 			return nil
@@ -98,6 +99,9 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 		server := n.holdAgainstServer(ctx, client, err == nil)
 		mu.Lock()
 		defer mu.Unlock()
+		if err == nil {
+			done = slices.Concat(done, []int{i}, o.Access.ShardsAt(t, options.Addr))
+		}
 		if server != nil {
 			note.Servers = append(note.Servers, *server)
 		}
@@ -115,6 +119,11 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 		}
 		return err
 	})
+	for i := range t.Nodes {
+		if err != nil && !slices.Contains(done, i) && t.Count() == slot.DefaultCount {
+			s.unread = append(s.unread, t.Owned(i)...)
+		}
+	}
 	s.Losses.Add(losses.Notices("reading the keys")...)
 	slices.SortFunc(note.Servers, func(a, b footprint.Server) int { return cmp.Compare(a.Addr, b.Addr) })
 	return err

@@ -101,6 +101,9 @@ func BeginsWithMonitor(head []byte) bool {
 	return ok
 }
 
+// IsIdleMonitor reports whether a text is only the server's reply to MONITOR.
+func IsIdleMonitor(text []byte) bool { return string(bytes.TrimSpace(text)) == "OK" }
+
 // detectRows returns the layout of a cache trace that begins with head: that of its
 // header, or else of the first valid row. The layout is nil if there is neither.
 func detectRows(head []byte, bare bool) (_ Format, _ *Layout, header bool) {

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/accesses"
 	"slotbench/internal/keys/hitcurve"
+	"slotbench/internal/keys/keyset"
 )
 
 // Options holds the question, and what the report says about its inputs.
@@ -23,9 +24,10 @@ type Options struct {
 	Model      hitcurve.Options
 	Inputs     []accesses.Input
 	Dumps      []string
-	DumpLag    float64 // seconds from the beginning of the log to the dump, if both tell their times
-	Scanned    bool    // the dump is a scan of the running servers, after their traffic
-	LacksNodes bool    // the logs of some nodes are missing, so the nodes only seem to be uneven
+	DumpLag    float64        // seconds from the beginning of the log to the dump, if both tell their times
+	Scanned    bool           // the dump is a scan of the running servers, after their traffic
+	LacksNodes bool           // the logs of some nodes are missing, so the nodes only seem to be uneven
+	Covered    keyset.Covered // by the Dumps
 	NodeNames  []string
 	Partial    bool
 	Filter     string // the flags that select keys

@@ -19,7 +19,7 @@ func (r *Report) Document() *human.Document {
 	onPage := human.Section{Only: human.OnPage, Title: "Hits by memory", Charts: table.Charts}
 	table.Charts = nil
 	details := []human.Section{onPage, table, chart, r.missesSection(), r.patternSection(), r.nodeSection(), {Title: "Assumptions", Table: r.assumptions()}}
-	answer := []human.Section{{Lead: r.answer()}, r.summary()}
+	answer := []human.Section{{Lead: append(r.options.Covered.Lead(), r.answer()...)}, r.summary()}
 	return &human.Document{Title: "Hit ratio by cache size", Sections: append(answer, lists.Map(details, report.Detail)...)}
 }
 

@@ -75,8 +75,9 @@ type Report struct {
 
 	judge
 	top           int
-	unsure        bool     // the inputs may not be the same whole system, one after the other
-	firstFullDays *float64 // the earliest DaysToFull of all nodes
+	covered       keyset.Covered // by NEW
+	unsure        bool           // the inputs may not be the same whole system, one after the other
+	firstFullDays *float64       // the earliest DaysToFull of all nodes
 }
 
 // Side describes one of the keysets.
@@ -181,6 +182,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 	}
 	r.Doubts = r.Notices.Texts()
 	r.addNotices()
+	r.covered = b.Covered(keyset.Keys)
 	r.unsure = r.Notices.Has(wrongOrder) || r.Notices.Has(otherSlots) || r.copiesDisagree() || isUnsure(a, o) || isUnsure(b, o)
 	for _, g := range o.Gates {
 		if g.Metric == Growth && !g.Relative && !r.byBytes {

@@ -25,7 +25,7 @@ func (r *Report) Document() *human.Document {
 		shrank.Role = human.Detail
 	}
 	return &human.Document{Title: "Keyspace growth", Sections: []human.Section{
-		{Lead: slices.Concat(r.headline(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
+		{Lead: slices.Concat(r.covered.Lead(), r.headline(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
 		gate.Section(r.Gates),
 		{Pictures: r.pictures()},
 		r.summary(),

@@ -448,7 +448,8 @@ func (r *Report) rankSlots(summary *keyset.Summary, bySlot [3][]uint64, by keyse
 	})
 	hottest = []hotSlot{}
 	total, causes := lists.Sum(load), slotCauses(summary, by, load)
-	covered := len(coveredLoads(load, summary.Covered(by)))
+	known := summary.Covered(by)
+	covered := len(coveredLoads(load, known))
 	for rank, s := range slots {
 		h := hotSlot{
 			Slot:     s,
@@ -462,7 +463,7 @@ func (r *Report) rankSlots(summary *keyset.Summary, bySlot [3][]uint64, by keyse
 		}
 		if rank < o.Top && load[s] > 0 {
 			hottest = append(hottest, h)
-		} else if o.AllSlots {
+		} else if o.AllSlots && (h.Keys > 0 || known.Holds(slot.Slot(s))) {
 			others = append(others, h)
 		}
 	}

@@ -18,7 +18,7 @@ var (
 
 // ownNotices returns what limits the figures that only this report has.
 func (r *Report) ownNotices(s *keyset.Summary) (found notice.List) {
-	if r.OrphanKeys > 0 || (r.OrphanSlots > 0 && r.covered == nil && !s.Coverage().Has(keyset.MissingKeys)) {
+	if r.OrphanKeys > 0 || (r.OrphanSlots > 0 && r.covered == nil && len(s.Coverage().Of(keyset.MissingKeys, keyset.MissingRequests)) == 0) {
 		found.Addf(unownedSlots, "No node owns %s, which hold %s.", human.Counted(r.OrphanSlots, "slot"), human.Counted(r.OrphanKeys, "key"))
 	}
 	if r.SlotsGuessed {

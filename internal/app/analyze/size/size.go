@@ -217,7 +217,7 @@ func New(s *keyset.Summary, a Assumptions, stop <-chan struct{}) (*Report, error
 		MemoryFound: memoryFound,
 		Upgrade:     a.upgrade(s),
 		ExcessBytes: ExcessOf(usages),
-		covered:     s.Covered(keyset.Bytes),
+		covered:     a.Covered(s),
 		usages:      usages,
 		evenNodes:   a.MinNodes,
 		logged:      s.Ops > 0,
@@ -249,6 +249,14 @@ func New(s *keyset.Summary, a Assumptions, stop <-chan struct{}) (*Report, error
 	r.addNotices(s, findings)
 	r.Commands = r.commands(s)
 	return r, nil
+}
+
+// Covered returns the slots for which all loads that decide the size are known.
+func (a *Assumptions) Covered(s *keyset.Summary) keyset.Covered {
+	if a.Traffic != nil {
+		return s.Covered(keyset.Ops)
+	}
+	return s.Covered(keyset.Bytes)
 }
 
 // complete fills in what follows from the keyset, or says what is missing.

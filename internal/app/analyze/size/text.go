@@ -30,9 +30,7 @@ func (r *Report) headline() (lines []human.Line) {
 		lines = append(lines, human.Line{Text: strings.TrimSpace(fmt.Sprintf(format, args...)), Tone: tone})
 	}
 	memory := human.Bytes(r.Assumed.Node.MemoryBytes)
-	if r.covered != nil {
-		say(human.Plain, "For a part of a cluster: %s.", r.covered)
-	}
+	lines = r.covered.Lead()
 	if r.Assumed.Nodes > 0 {
 		lines = append(lines, r.answerAsked()...)
 	}

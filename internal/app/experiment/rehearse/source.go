@@ -262,6 +262,9 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 	case !sums.HasBytes || !slices.ContainsFunc(sums.Inputs, func(in keyset.Note) bool { return in.Format != keyset.Monitor }):
 		return errors.New("the inputs do not have the sizes of all keys: want a running cluster, RDB files or summary files")
 	}
+	if e.Topology != "" {
+		sums.UseTopology(s.owners)
+	}
 	if err := sums.Covered(keyset.Bytes).CheckPlan(s.owners); err != nil {
 		return err
 	}
