@@ -130,7 +130,9 @@ func (i *Info) Tables() Tables {
 	case m.tables:
 		return Tables{KeyBytes: 18, ExpiryBytes: 18, SlotBytes: slotTableBytes}
 	case m.keyInObject:
-		return Tables{KeyBytes: 28, ExpiryBytes: 28, SlotBytes: slotTableBytes}
+		// Measured with Redis 8.8. The last key of a bucket needs no entry, and KeyBytes
+		// already covers most of the buckets in a slot's small table.
+		return Tables{KeyBytes: 22, ExpiryBytes: 22, SlotBytes: 80}
 	case !i.LinksSlots():
 		return Tables{KeyBytes: 16, ExpiryBytes: 16 + dictEntryBytes, SlotBytes: slotTableBytes}
 	}

@@ -76,8 +76,10 @@ func overheadOn(server rdb.Info, s *keyset.Summary, cluster bool) Overhead {
 	}
 	o := Overhead{KeyBytes: float64(tables.KeyBytes) + expiring*float64(tables.ExpiryBytes), From: Modelled}
 	if cluster {
-		expiringPerSlot := expiring * float64(s.Keys) / float64(slot.DefaultCount)
-		o.SlotBytes = float64(tables.SlotBytes) * (2 - math.Exp(-expiringPerSlot))
+		// Of the slots that have keys, the share withExpiries has a second table.
+		keysPerSlot := float64(max(1, s.Keys)) / float64(slot.DefaultCount)
+		withExpiries := math.Expm1(-expiring*keysPerSlot) / math.Expm1(-keysPerSlot)
+		o.SlotBytes = float64(tables.SlotBytes) * (1 + withExpiries)
 		if s.HasModelledMemory() && server.LinksSlots() && !s.Recipe().Cluster {
 			o.KeyBytes += rdb.SlotLinkBytes
 		}
