@@ -45,8 +45,8 @@ func NoticesOf(s *keyset.Summary) notice.List {
 		all.Addf(someQuoted, "analyze removed the quotes that only %s had. If they belong to the keys, use --input raw.", human.Counted(s.QuotedLines, "line"))
 	}
 	if s.HasModelledMemory() && s.Keys > 0 {
-		all.Addf(sizesModelled, "Bytes come from a model of used_memory, without the tables that hold the keys. "+
-			"It is within 10 %% for freshly written values; others may differ more.")
+		all.Addf(sizesModelled, "Bytes come from a model, without the tables that hold the keys. "+
+			"For small keys, they are often 10 to 45 %% below used_memory. analyze size adds the tables.")
 	}
 	if s.Sampled {
 		all.Add(SizesSampled.New(describeSample(s)))
