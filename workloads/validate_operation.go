@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/keyspec"
 )
 
 func (s *Spec) validateOperations(f *Faults) {
@@ -128,7 +129,7 @@ func (s *Spec) validateArguments(f *Faults, at string, m *Mix, c *call) {
 	only("by", m.By != 0, c.form.has(argBy))
 	only("any_slot", m.AnySlot, c.form.has(argKeys, argPairs))
 	// A run could not remove a missing key that a command has created.
-	only("misses", m.Misses != 0, !c.write || slices.Contains([]string{"DEL", "UNLINK", "GETDEL", "GETEX"}, name))
+	only("misses", m.Misses != 0, !c.write || slices.Contains([]string{"DEL", "UNLINK", "GETDEL", "GETEX"}, name) || keyspec.Of(name).Change == keyspec.Pops)
 	f.addIf(!(m.Misses >= 0 && m.Misses <= 1), at+".misses", "is %v; want a share from 0 to 1", m.Misses)
 	f.addIf(c.many && (m.Keys < 1 || m.Keys > MaxKeysPerCall), at+".keys", "is %d; want the number of keys in one %s, from 1 to %d", m.Keys, name, MaxKeysPerCall)
 	if m.Count != "" && !c.many {

@@ -66,6 +66,7 @@ do not change. Big keys keep their slots.
 With a recording or a MONITOR log, each family gets the log's commands in their
 shares, with their sizes of values, ranges and batches, and their misses. Hot
 keys keep their slots and sizes, and the run gets the log's rate and pipelines.
+Hits and data stay steady: TTLs are a day longer, and removals balance pushes.
 What cannot be fitted, such as scripts, is a warning that every run repeats.
 With a recording, every run also shows how close it came. Without a log, each
 type gets one read and one write. Keys are then equally popular, unless the

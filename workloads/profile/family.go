@@ -198,8 +198,10 @@ func (m *familyMaker) addFamily(in workloads.Family, classes []*template.Class) 
 	padKeys(&in, keys*m.scale, classes)
 	if !m.s.MemoryBytes && slices.Equal(typesOf(m.t), []workloads.Type{workloads.String}) {
 		in.ValueSize = m.f.valueSize(m.t)
+	} else if expiringShare(classes) > 0 && m.s.Log.Fits() {
+		in.TTL = preloadTTLs(m.t, int(m.f.lengthenTTL(&in).Seconds()))
 	} else if expiringShare(classes) > 0 {
-		in.TTL = preloadTTLs(m.t)
+		in.TTL = preloadTTLs(m.t, 0)
 	}
 	m.mix.add(&in, m.t, classes, weight)
 	m.f.classes = append(m.f.classes, classes)

@@ -36,8 +36,13 @@ type Log struct {
 	batches  batches
 
 	transactions map[string]*transaction // by client
-	written      map[uint64]bool         // by the hash of a key: whether its last write left it there
 	found        []keyspec.Key
+
+	line, micros int64 // of the current command
+	firstMicros  int64
+	endMicros    map[uint64]int64      // by the hash of a written key: until when it exists
+	lastReads    map[uint64]*loggedKey // likewise: the read of the sample that was its last command
+	listedLater  bool                  // the keyspace is from after the log
 
 	byText func() map[string][]*loggedKey // the keys of the sample
 	listed atomic.Bool                    // Visit has seen keys since the last command
@@ -53,12 +58,16 @@ type logged struct {
 	kind        rdb.Kind
 	keys        []loggedKey // some keys of the first command
 	crossSlot   bool
+	polls       bool // it pops from an empty queue
+	drifts      bool // nothing in the workload undoes what it does to the data
 }
 
 type loggedKey struct {
 	text            string
 	template        *template.Template
 	written, exists bool // an earlier command has created or removed the key; it was there
+	line            int64
+	filled          bool // the next command on the key wrote it
 	listed          bool // the keyspace has it
 	kind            rdb.Kind
 	bytes, elements uint64 // 0: unknown
@@ -74,24 +83,28 @@ type transaction struct {
 
 // NewLog returns an empty Log.
 func NewLog() *Log {
-	return &Log{transactions: map[string]*transaction{}, written: map[uint64]bool{}}
+	return &Log{transactions: map[string]*transaction{}, endMicros: map[uint64]int64{}, lastReads: map[uint64]*loggedKey{}}
 }
 
 // Add adds the next command of a log, and its time.
 func (l *Log) Add(c *traffic.Command, micros int64) {
 	l.listed.Store(false)
+	l.line++
+	l.micros = micros
+	l.firstMicros = cmp.Or(l.firstMicros, micros)
+	args := l.plainPop(c.Args)
 	var verb string
 	l.found = l.found[:0]
-	if known := keyspec.Find(c.Args); known != nil {
+	if known := keyspec.Find(args); known != nil {
 		verb = known.Name
-		l.found, _ = known.Keys(l.found, c.Args) // the grammar refuses what is malformed
+		l.found, _ = known.Keys(l.found, args) // the grammar refuses what is malformed
 	} else {
-		verb = keyspec.Label(c.Args[0])
+		verb = keyspec.Label(args[0])
 	}
-	if publishes(verb) && len(c.Args) > 1 {
+	if publishes(verb) && len(args) > 1 {
 		l.found = append(l.found, keyspec.Key{Arg: 1})
 	}
-	defer l.noteWrites(c.Args)
+	defer l.noteKeys(verb, args)
 	if c.Script() {
 		l.scripted++
 		return
@@ -104,21 +117,13 @@ func (l *Log) Add(c *traffic.Command, micros int64) {
 	case verb == "EXEC" || verb == "DISCARD":
 		delete(l.transactions, string(c.Client))
 	case open != nil:
-		l.addStep(open, verb, c.Args)
+		l.addStep(open, verb, args)
 	default:
-		l.addCall(l.newRequest(), verb, c.Args)
+		l.addCall(l.newRequest(), verb, args)
 	}
 }
 
 func publishes(verb string) bool { return keyspec.Of(verb).Is(keyspec.Publishes) }
-
-func (l *Log) noteWrites(args [][]byte) {
-	for _, k := range l.found {
-		if k.Effect&(keyspec.Present|keyspec.Removes) != 0 && len(l.written) < maxWrittenKeys {
-			l.written[hash.Text(args[k.Arg])] = k.Effect.Has(keyspec.Present)
-		}
-	}
-}
 
 func (l *Log) addStep(t *transaction, verb string, args [][]byte) {
 	single := len(l.found) == 1 && grammars[verb] != nil
@@ -132,7 +137,8 @@ func (l *Log) addStep(t *transaction, verb string, args [][]byte) {
 		if t.request != nil {
 			t.request.transaction = single
 		}
-	case !single || t.key == "" || t.key != string(args[l.found[0].Arg]) || t.channel != publishes(verb) || t.steps == workloads.MaxSteps:
+	case !single || t.key == "" || t.key != string(args[l.found[0].Arg]) || t.channel != publishes(verb) || t.steps == workloads.MaxSteps,
+		verb == "DEL", verb == "UNLINK": // within a transaction, they could not spare the data
 		l.detached++
 		l.addCall(l.newRequest(), verb, args)
 		return
@@ -179,10 +185,14 @@ func (l *Log) addCall(r *logged, verb string, args [][]byte) {
 	}
 	r.crossSlot = slices.ContainsFunc(keys, func(k keyspec.Key) bool { return slot.Of(args[k.Arg]) != slot.Of(args[keys[0].Arg]) })
 	first := int(hash.Murmur(uint64(l.requests)) % uint64(len(keys))) // any key may decide the family
-	for i := range min(len(keys), keysPerRequest) {
+	r.keys = make([]loggedKey, min(len(keys), keysPerRequest))
+	for i := range r.keys {
 		text := args[keys[(first+i)%len(keys)].Arg]
-		exists, written := l.written[hash.Text(text)]
-		r.keys = append(r.keys, loggedKey{text: string(text), written: written, exists: exists})
+		end, written := l.endMicros[hash.Text(text)]
+		r.keys[i] = loggedKey{text: string(text), line: l.line, written: written, exists: end > l.micros}
+		if r.reads() {
+			l.lastReads[hash.Text(text)] = &r.keys[i]
+		}
 	}
 }
 
@@ -219,6 +229,7 @@ func (l *Log) Visit(k *keyset.Key) {
 		use.kind = k.Kind
 		use.bytes = k.Bytes
 		use.elements = k.Elements
+		l.listedLater = l.listedLater || 1000*(k.ExpireMillis-k.LeftMillis) > (l.firstMicros+l.micros)/2
 		l.mu.Unlock()
 	}
 }
@@ -235,6 +246,7 @@ func (l *Log) Mark(m *template.Miner) []*template.Template {
 			keys[i].template = t
 		}
 	}
+	l.markFills()
 	return templates
 }
 

@@ -78,7 +78,7 @@ var everyGrammar = []string{
 	"EXPIRE h 600 NX; PEXPIRE h 600000; EXPIREAT h 7654321; PEXPIREAT h 7654321; INCR item:3; INCRBYFLOAT secret 7654321.5; GET secret",
 	"SETBIT bits 7654321 1; BITCOUNT bits; GETRANGE bits 7654321 7654321; BITPOS bits 0; PFADD item:4 secret; PFCOUNT item:4; PUBLISH secret secret",
 	"HSET h secret secret; HMSET h a secret b secret; HINCRBY h secret 7654321; HMGET h a b; HDEL h secret; HSCAN h 7654321 COUNT 5",
-	"LPUSH l secret secret; LPOP l; LINDEX l 3; LREM l 1 secret; LPOS l secret; LMOVE l secret LEFT RIGHT; LMPOP 1 l LEFT COUNT 1",
+	"LPUSH l secret secret; LPOP l; RPOP l; LINDEX l 3; LREM l 1 secret; LPOS l secret; LMOVE l secret LEFT RIGHT; LMPOP 1 l LEFT COUNT 1",
 	"SADD s secret; SREM s secret secret; SMOVE s s secret; SINTERCARD 2 s s LIMIT 5; SRANDMEMBER s -3",
 	"ZADD z GT CH 7654321 secret; ZINCRBY z 7654321 secret; ZRANGE z 7654321 -inf BYSCORE REV LIMIT 0 5; ZRANGEBYLEX z [secret +",
 	"ZCOUNT z (7654321 +inf; ZREMRANGEBYSCORE z 0 7654321; GEOADD z 1.7654321 2 secret; GEODIST z a secret km",

@@ -87,7 +87,7 @@ func (m *memoryModel) describe(keys int64, s *keyset.Summary) notice.List {
 		against = "as many of the keyspace's keys take " + human.Bytes(original)
 	}
 	result := compared.Newf("memory: the keys take %s on %s, and %s (%s)", human.Bytes(fitted), m.shape.Model.Server(), against, human.Change(difference))
-	doubts := m.doubts(excess)
+	doubts := m.doubts(excess, scale)
 	switch {
 	case math.Abs(difference) > notableDifference:
 		result = MemoryDiffers.New("the workload does not show whether the keyspace fits; " +
@@ -113,7 +113,7 @@ func (m *memoryModel) describe(keys int64, s *keyset.Summary) notice.List {
 
 // doubts returns clauses that say what the comparison of the models leaves out. excess
 // is what was taken from the streams.
-func (m *memoryModel) doubts(excess float64) []string {
+func (m *memoryModel) doubts(excess, scale float64) []string {
 	doubts := slices.Clone(m.shape.Doubts)
 	if excess > 0 {
 		doubts = append(doubts, "the streams are counted with "+human.Bytes(excess)+" less")
@@ -121,6 +121,16 @@ func (m *memoryModel) doubts(excess float64) []string {
 	if share := m.all.growthBytes / m.all.bytes; share > notableDifference {
 		doubts = append(doubts, fmt.Sprintf("under load it grows by about %s (%s), since trimmed streams keep deleted entries",
 			human.Bytes(m.all.growthBytes), human.Change(share)))
+	}
+	added := 0.0
+	for i := len(m.f.Of); i < len(m.f.Spec.Families); i++ {
+		in := &m.f.Spec.Families[i]
+		for _, row := range m.f.shapes[i] {
+			added += scale * float64(row.Keys) * float64(m.shape.Model.Built(len(in.Key), false, row.Built(in.Type)))
+		}
+	}
+	if m.all.bytes+added > notableDrift*m.all.bytes {
+		doubts = append(doubts, "the keys that only the log has add up to "+human.Bytes(added))
 	}
 	return doubts
 }

@@ -14,9 +14,6 @@ import (
 )
 
 // operation holds a family's requests that have the same pattern.
-//
-// A workload draws its commands independently, so it cannot remove just what it has added.
-// Its removals therefore spare the preloaded data: otherwise the replies would shrink with time.
 type operation struct {
 	f        *Fitted
 	usage    *usage
@@ -50,7 +47,7 @@ func (o *operation) mix(listed bool) workloads.Mix {
 	if len(steps) == 1 {
 		steps[0].Misses = o.misses(listed)
 	}
-	if m.Transaction {
+	if m.Transaction || len(steps) > 1 {
 		m.Steps = steps
 		return m
 	}
@@ -73,31 +70,15 @@ func (o *operation) withinTags() bool {
 	})
 }
 
-func (o *operation) misses(listed bool) float64 {
-	switch first, preload := o.requests[0], o.family().Preload; {
-	case (preload != nil && !*preload) || o.family().Type == workloads.Channel:
-		return 0
-	case first.calling("DEL", "UNLINK"):
-		o.f.note("DEL and UNLINK name keys that do not exist, so that the keyspace lasts")
-		return 1
-	case !listed || (first.write && !first.calling("GETEX")):
-		return 0
-	}
-	missing, all := 0.0, 0.0
-	for _, r := range o.requests {
-		for _, k := range r.keys {
-			all++
-			if !k.exists {
-				missing++
-			}
-		}
-	}
-	return math.Round(1000*missing/all) / 1000
-}
-
 // numbers returns an argument's number in each request.
 func (o *operation) numbers(call, arg int) []int64 {
 	return lists.Map(o.requests, func(r *logged) int64 { return r.calls[call].args[arg].number })
+}
+
+// ttls returns the time to live for an argument in each request, in the argument's unit.
+func (o *operation) ttls(call, arg int, unit time.Duration) []int64 {
+	added := int64(o.f.lengthenTTL(o.family()) / unit)
+	return lists.Map(o.numbers(call, arg), func(n int64) int64 { return min(max(n, 1)+added, int64(workloads.MaxTTL/unit)) })
 }
 
 // step returns the form of the i-th command.
@@ -116,9 +97,9 @@ func (o *operation) step(i int) (s workloads.Step) {
 	for j, a := range c.args {
 		switch a.role {
 		case "seconds":
-			s.TTL = distribution(clamped(o.numbers(i, j), 1, int64(workloads.MaxTTL/time.Second)), "s")
+			s.TTL = distribution(o.ttls(i, j, time.Second), "s")
 		case "millis":
-			s.TTL = distribution(clamped(o.numbers(i, j), 1, workloads.MaxTTL.Milliseconds()), "ms")
+			s.TTL = distribution(o.ttls(i, j, time.Millisecond), "ms")
 		}
 		if word := o.word(i, j, several); word != "" {
 			words = append(words, word)
@@ -140,6 +121,7 @@ var countedWords = map[bool]map[string]string{
 // word returns what stands for argument j of command i.
 func (o *operation) word(i, j int, several bool) string {
 	const longestName, longestStep = 64, 2 // larger steps would soon lengthen the numbers
+	const shortestUnique = 4
 	c, numbers := &o.requests[0].calls[i], o.numbers(i, j)
 	role := c.args[j].role
 	repeated := func(text string, most int64) string {
@@ -155,6 +137,9 @@ func (o *operation) word(i, j int, several bool) string {
 		return "{value:" + distribution(clamped(numbers, 0, workloads.MaxValueBytes), "") + "}"
 	case "element":
 		adds := c.is("SADD", "ZADD", "HSET", "HSETNX", "HMSET")
+		if adds && o.requests[0].count(keyspec.Pops) > 0 { // a new member for each one that is popped
+			return fmt.Sprintf("{value:%d}", max(mean(numbers), shortestUnique))
+		}
 		if several || !adds || (!o.usage.removes && (!c.has("value") || o.fitsShapes(o.numbers(i, j+1)))) {
 			return "{element}"
 		}

@@ -2,8 +2,8 @@
 // imitate the key templates found in the keyset: their weights, lengths, sizes,
 // types, encodings, times to live and hash tags. They contain none of the original
 // text. With a MONITOR log, the workload has its commands, hot keys and pace (log.go,
-// traffic.go); otherwise a read and a write for each type (mix.go). The package opens
-// nothing and prints nothing.
+// traffic.go), and keeps its hit ratio and data (misses.go, stationary.go). Otherwise it has a
+// read and a write for each type (mix.go). The package opens nothing and prints nothing.
 package profile
 
 import (
@@ -68,6 +68,7 @@ type Fitted struct {
 	// packedElements holds, by type, the longest collection that the original server
 	// has packed although the default limits would not.
 	packedElements map[workloads.Type]int64
+	missOdds       float64 // see recordedOdds
 	excessShare    float64 // of the overstatable bytes of each class
 
 	shapes     [maxFamilies][]shapeRow

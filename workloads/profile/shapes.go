@@ -160,13 +160,13 @@ func (v *valueSearch) shortened(s workloads.Shape) workloads.Shape {
 // preloadTTLs returns the times to live that the preload gives the keys of a
 // template: from half of the longest in their class to all of it, and at least half
 // a minute, so that the keys outlast a short preload.
-func preloadTTLs(t *template.Stats) string {
+func preloadTTLs(t *template.Stats, addedSeconds int) string {
 	keys := t.TTLs
 	keys[keyset.TTLMinute] += keys[keyset.Expired]
 	var parts []string
 	for class := keyset.TTLMinute; class < keyset.TTLClasses; class++ {
 		if keys[class] > 0 {
-			parts = append(parts, fmt.Sprintf("%ds-%ds:%d", ttlSeconds[class]/2, ttlSeconds[class], keys[class]))
+			parts = append(parts, fmt.Sprintf("%ds-%ds:%d", addedSeconds+ttlSeconds[class]/2, addedSeconds+ttlSeconds[class], keys[class]))
 		}
 	}
 	return weightedList(parts)

@@ -17,6 +17,7 @@ import (
 
 var (
 	commandsLeftOut = notice.Define("fit_commands_left_out", notice.Warning)
+	dataDrifts      = notice.Define("fit_data_drifts", notice.Warning)
 	repliesGuessed  = notice.Define("fit_replies_guessed", notice.Warning)
 )
 
@@ -42,15 +43,17 @@ func (f *Fitted) fitLog(s Shape, scale float64) bool {
 		f.Spec.Families[u.family].Weight = nil // each operation has one family
 		f.fitScores(u)
 		f.fitPopularity(u, s, scale)
+		f.stabilize(u)
 		all = append(all, u.operations(f)...)
 	}
+	f.missOdds = recordedOdds(all, s.Log, s.Original)
 	f.addOperations(all, s.Log.listed.Load() || len(f.Of) == 0)
 	f.fitPace(s)
 	f.noteUnfitted(s.Log)
 	if s.Log.detached > 0 {
 		f.note("a transaction keeps the commands on its first key; its other commands are sent by themselves, "+
 			"so the rate and the figures per request count %s requests for each logged one",
-			human.Ratio(float64(s.Log.requests)/float64(s.Log.requests-s.Log.detached)))
+			human.Ratio(s.Log.sent()/float64(s.Log.requests-s.Log.detached)))
 	}
 	if len(f.Spec.Operations) == 0 {
 		f.note("no logged command can be fitted, so each type gets one read and one write")
@@ -77,22 +80,30 @@ func (f *Fitted) fitServer(s Shape, scale float64) {
 func (f *Fitted) addOperations(all []*operation, listed bool) {
 	const fieldBytes = 100 // the names of an operation's or a step's fields
 	slices.SortStableFunc(all, func(a, b *operation) int { return cmp.Compare(len(b.requests), len(a.requests)) })
-	room, used := maxOperationBytes, map[string]int{}
+	room, names, used := maxOperationBytes, workloads.MaxOperations-1, map[string]int{} // --fill-misses adds a name
+	unique := func(name string) string {
+		if used[name]++; used[name] > 1 {
+			return fmt.Sprintf("%s %d", name, used[name])
+		}
+		return name
+	}
 	for _, o := range all {
 		m := o.mix(listed)
 		room -= fieldBytes + len(m.Command) + lists.SumOf(m.Steps, func(s workloads.Step) int { return fieldBytes + len(s.Command) })
-		if room < 0 || len(f.Spec.Operations) == workloads.MaxOperations-1 { // --fill-misses adds one
+		if names -= o.requests[0].sent(); room < 0 || names < 0 {
 			for _, r := range o.requests {
 				r.unfitted = tooVaried
 			}
 			continue
 		}
-		m.Name = o.requests[0].calls[0].verb
+		verbs := lists.Map(o.requests[0].calls, func(c call) string { return c.verb })
 		if m.Transaction {
-			m.Name = "MULTI " + m.Name
-		}
-		if used[m.Name]++; used[m.Name] > 1 {
-			m.Name = fmt.Sprintf("%s %d", m.Name, used[m.Name])
+			m.Name = unique("MULTI " + verbs[0])
+		} else {
+			m.Name = unique(strings.Join(slices.Compact(slices.Clone(verbs)), " and "))
+			for i := range m.Steps {
+				m.Steps[i].Name = unique(verbs[i])
+			}
 		}
 		f.Spec.Operations = append(f.Spec.Operations, m)
 	}
@@ -106,7 +117,7 @@ func (f *Fitted) fitPace(s Shape) {
 	depth, nodes := float64(l.requests)/float64(max(l.batches.count(), 1)), max(s.LoggedNodes, 1)
 	if s.Original != nil {
 		original := *s.Original
-		original.Requests += l.detached
+		original.Requests += l.detached + int64(math.Round(l.sent())) - l.requests
 		f.Spec.Original = &original
 		nodes = max(original.Nodes, 1)
 		if original.SocketReads > 0 {
@@ -119,12 +130,26 @@ func (f *Fitted) fitPace(s Shape) {
 	if l.requests < leastRequests || s.LoggedSeconds <= 0 {
 		return
 	}
-	fitted := cmp.Or(lists.SumOf(f.Spec.Operations, func(m workloads.Mix) float64 { return *m.Weight })/float64(len(l.sample)), 1)
+	kept := lists.Where(l.sample, func(r *logged) bool { return r.unfitted == "" })
+	fitted := cmp.Or(float64(lists.SumOf(kept, (*logged).sent))/float64(len(l.sample)), 1)
 	run.Rate = new(rounded(fitted * float64(l.requests) / s.LoggedSeconds))
 	if burst := burstFor(depth, nodes); burst > 1 {
 		run.Burst = burst
 		run.Pipeline = burst
 	}
+}
+
+// sent returns the number of the workload's requests that stand for a logged one.
+func (r *logged) sent() int {
+	if r.unfitted != "" || (r.transaction && len(r.calls) > 0) {
+		return 1
+	}
+	return len(r.calls)
+}
+
+// sent returns that number for the whole log.
+func (l *Log) sent() float64 {
+	return float64(l.requests) * float64(lists.SumOf(l.sample, (*logged).sent)) / float64(len(l.sample))
 }
 
 // burstFor returns how many requests must be sent together, so that those nodes that get
@@ -142,9 +167,9 @@ func burstFor(depth float64, nodes int) int {
 	return burst
 }
 
-// noteUnfitted says which shares of the logged commands are left out, and which are guessed.
+// noteUnfitted says which shares of the logged commands are left out, are guessed, or make the data drift.
 func (f *Fitted) noteUnfitted(l *Log) {
-	unfitted, guessed := map[string]float64{}, map[string]float64{}
+	unfitted, guessed, drifting := map[string]float64{}, map[string]float64{}, map[string]float64{}
 	all := float64(l.scripted) * float64(len(l.sample)) / float64(l.requests)
 	if all > 0 {
 		unfitted["commands in scripts"] = all
@@ -160,9 +185,13 @@ func (f *Fitted) noteUnfitted(l *Log) {
 			if c.guessed() {
 				guessed[c.verb]++
 			}
+			if r.drifts && c.command().Writes() {
+				drifting[c.verb]++
+			}
 		}
 	}
 	f.noteShares(commandsLeftOut, unfitted, all, "cannot be fitted, and are left out")
+	f.noteShares(dataDrifts, drifting, all, "add or remove data that the workload cannot balance, so its memory and replies will drift")
 	f.noteShares(repliesGuessed, guessed, all, "select elements by their values, so the sizes of their replies are a guess")
 }
 

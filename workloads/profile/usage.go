@@ -87,7 +87,9 @@ func (f *Fitted) usages(s Shape, scale float64) (all []*usage) {
 
 // passingTemplates returns the templates of which the keyspace has only a few keys, and the log
 // writes more new ones, as with locks. The slots of those few must not get all the requests.
+// New keys that are read would have to be preloaded besides them, so there the limit is lower.
 func passingTemplates(requests []*logged) map[*template.Template]bool {
+	const fewReadKeys = 50
 	seen, created := map[string]bool{}, map[*template.Template]uint64{}
 	passing := map[*template.Template]bool{}
 	for _, r := range requests {
@@ -96,6 +98,11 @@ func passingTemplates(requests []*logged) map[*template.Template]bool {
 			seen[k.text] = true
 			created[t]++
 			passing[t] = created[t] > t.Keys
+		}
+	}
+	for _, r := range requests {
+		if t := r.keys[0].template; passing[t] && !r.write && t.Keys > fewReadKeys {
+			delete(passing, t)
 		}
 	}
 	return passing
@@ -159,7 +166,9 @@ func (u *usage) writtenShape(keys int64) workloads.Shape {
 	role := cmp.Or(map[workloads.Type]string{workloads.Set: "element", workloads.SortedSet: "element", workloads.Stream: "text"}[kind], "value")
 	length, count := u.written(role)
 	if kind != workloads.String {
-		shape.Elements = max(1, count/keys)
+		popped := lists.SumOf(u.requests, func(r *logged) int { return r.count(keyspec.Pops, keyspec.Moves) })
+		deleted := len(lists.Where(u.requests, func(r *logged) bool { return r.calling("DEL", "UNLINK") }))
+		shape.Elements = max(1, (count-int64(popped))/(keys+int64(deleted)))
 	}
 	if kind == workloads.Hash {
 		field, _ := u.written("element")
