@@ -105,8 +105,8 @@ func TestFitFewerKeys(t *testing.T) {
 // TestFitComparesMemory fits hashes, and keys whose names alone take more in the workload.
 func TestFitComparesMemory(t *testing.T) {
 	for row, want := range map[string]string{
-		"basket:%d,400,hash,10,3000\n": "memory: the keys take 400 kB on Redis 7.0, and the keyspace's keys take 400 kB",
-		"%d,20,string,1,-1\n":          "warning: the workload does not show whether the keyspace fits; memory: the keys take 48.0 kB",
+		"basket:%d,400,hash,10,3000\n": "memory: the generated keys take 400 kB on Redis 7.0, and yours 400 kB",
+		"%d,20,string,1,-1\n":          "warning: the workload does not show whether the keyspace fits; memory: the generated keys take 48.0 kB",
 	} {
 		table := "key,bytes,type,num_elements,ttl\n"
 		for i := range 1000 {

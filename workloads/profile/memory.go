@@ -82,11 +82,12 @@ func (m *memoryModel) describe(keys int64, s *keyset.Summary) notice.List {
 	excess := m.f.excessShare * m.shape.sumOfClasses(overstatable)
 	fitted, original := m.all.bytes, (float64(s.Bytes)-excess)*scale
 	difference := fitted/original - 1
-	against := "the keyspace's keys take " + human.Bytes(original)
+	against := "yours"
 	if uint64(keys) != s.Keys {
-		against = "as many of the keyspace's keys take " + human.Bytes(original)
+		against = "as many of yours"
 	}
-	result := compared.Newf("memory: the keys take %s on %s, and %s (%s)", human.Bytes(fitted), m.shape.Model.Server(), against, human.Change(difference))
+	result := compared.Newf("memory: the generated keys take %s on %s, and %s %s (%s)",
+		human.Bytes(fitted), m.shape.Model.Server(), against, human.Bytes(original), human.Change(difference))
 	doubts := m.doubts(excess, scale)
 	switch {
 	case math.Abs(difference) > notableDifference:
