@@ -229,6 +229,7 @@ func (o *cacheOptions) cluster(ctx context.Context, all *slot.Topology) (_ *slot
 		if all, err = topologyFrom(ctx, o.reading.topology, o.nodes, &o.reading.live); err != nil {
 			return nil, err
 		}
+		o.reading.slotOwners = all
 	}
 	if len(all.Nodes) == 1 && o.reading.monitor > 0 {
 		return nil, nil

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/app/analyze/diff"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 )
 
@@ -183,5 +184,50 @@ func TestTheLogOfAnIdleNode(t *testing.T) {
 	expect(t, append([]string{"keys"}, logs...), "!#slots_without_owner")
 	if r := keysReport(t, "", logs...); r.Keys != 750 || len(r.Nodes) != 4 || r.CoveredSlots != "" {
 		t.Errorf("%d keys on %d nodes, in the slots %q", r.Keys, len(r.Nodes), r.CoveredSlots)
+	}
+}
+
+// taggedCluster returns the keys, the RDB files, the logs and the topology of six nodes, whose keys are under some hash tags.
+func taggedCluster(t *testing.T, tags int) (all []stored, dumps, logs []string, topology string) {
+	for tag := range tags {
+		all = append(all, numbered(fmt.Sprint("{t", tag, "}:%d"), 20, 10)...)
+	}
+	even := slot.Even(slot.DefaultCount, make([]slot.Node, 6))
+	for node := range even.Nodes {
+		keys := shard(all, node, 6)
+		dumps = append(dumps, writeFile(t, fmt.Sprint(node, ".rdb"), rdbOf(keys)))
+		logs = append(logs, writeFile(t, fmt.Sprint(node, ".log"), "OK\n"+readFile(t, logOfReads(t, "log", keys))))
+		topology += fmt.Sprintf("%040d 127.0.0.1:%d@1 master - 0 0 1 connected %s\n", node, 7000+node, even.Owned(node)[0])
+	}
+	return all, dumps, logs, writeFile(t, "nodes", topology)
+}
+
+func TestNodesOfATopologyWithoutAFile(t *testing.T) {
+	testkit.Long(t)
+	all, dumps, logs, topology := taggedCluster(t, 48)
+	three, dumpsOfThree, logsOfThree, _ := taggedCluster(t, 3)
+	saved := func(keys []stored) string { return writeFile(t, "dump.rdb", rdbOf(keys)) }
+	for name, c := range map[string]struct {
+		inputs  []string
+		unknown int
+	}{
+		"five dumps":            {dumps[:5], 1},
+		"five logs":             {logs[:5], 1},
+		"one dump":              {dumps[:1], 5},
+		"one list":              {[]string{writeKeys(t, shard(all, 0, 6))}, 5},
+		"empty dumps":           {dumpsOfThree, 0},
+		"idle logs":             {logsOfThree, 0},
+		"a standalone server":   {[]string{saved(three)}, 0},
+		"the same with one tag": {[]string{saved(three[:20])}, 0},
+		"a list of three tags":  {[]string{writeKeys(t, three)}, 0},
+		"a smaller cluster":     {[]string{saved(shard(all, 0, 3)), saved(shard(all, 1, 3)), saved(shard(all, 2, 3))}, 0},
+	} {
+		args := append([]string{"--topology", topology}, c.inputs...)
+		if r := keysReport(t, "", args...); r.UnknownNodes != c.unknown {
+			t.Errorf("%s: %d unknown nodes, want %d", name, r.UnknownNodes, c.unknown)
+		}
+		if c.unknown > 0 {
+			expectNoPlan(t, append([]string{"plan", "--emit=plan"}, args...)...)
+		}
 	}
 }

@@ -2,11 +2,13 @@ package inventory
 
 import (
 	"cmp"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 )
@@ -87,6 +89,39 @@ func (v *Inventory) findLayout(maps []slotMap) {
 		v.Notices.Addf(Ambiguous, "%s are added up, since no slot has keys in two of them. They may be saves of one server%s.",
 			someOf(namesOf(together)), v.advise("to read the latest", []*Save{slices.MaxFunc(together, byAge)}))
 	}
+}
+
+// PartOf treats a given topology like one among the files. It returns a layout and a notice if each file is of one node, and other
+// nodes have none. keys has the sums of all files by slot, and ofCluster is set if a file says that a cluster's node wrote it.
+func (v *Inventory) PartOf(t *slot.Topology, keys []uint64, ofCluster bool, count SlotCounter) (*Layout, notice.List) {
+	all := &Save{census: census{bySlot: lists.Map(keys, func(n uint64) uint32 { return uint32(min(n, 1)) })}}
+	all.used = slotsWith(all.bySlot)
+	all.keys = uint64(all.used.count)
+	inUse := map[int]bool{}
+	for at := range all.used.all {
+		inUse[t.Owner(at)] = true
+	}
+	if len(inUse) == 0 || len(inUse) == len(t.Nodes) || (v.Layout != nil && v.Layout.From != "") {
+		return nil, nil
+	}
+	nodes := &Inventory{Saves: v.Saves}
+	if node, _ := holders([]*Save{all}, t); len(v.Saves) < 2 && node != nil && (ofCluster || isNoChance(all.used.count, t.Slots(node[0]))) {
+		nodes.Saves = []*Save{all}
+	}
+	if shards := v.disjointLists(count); shards != nil {
+		nodes.Saves = shards
+	}
+	if held, _ := holders(nodes.Saves, t); held == nil || len(nodes.Saves)-nodes.EmptySaves() < len(inUse) {
+		return nil, nil
+	}
+	l := nodes.describedLayout(&slotMap{file: &file{path: "--topology"}, owners: t})
+	return l, nodes.Notices
+}
+
+// isNoChance reports whether a whole keyspace would hardly have all its used slots on one node.
+func isNoChance(usedSlots, nodeSlots int) bool {
+	const fewTags, chance = 3, 0.001
+	return usedSlots > fewTags && math.Pow(float64(nodeSlots)/float64(slot.DefaultCount), float64(usedSlots-1)) < chance
 }
 
 // describedLayout returns the layout of a topology that fits the saves.

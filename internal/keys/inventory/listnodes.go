@@ -20,31 +20,37 @@ func (v *Inventory) listsOfKeys() []*file {
 	return files
 }
 
-// FindNodesInLists sets the Layout if the inputs are lists of keys, logs or summary files with disjoint slots. Only
-// the caller can read those: count returns the keys of a file by slot, or nil if it cannot be of a shard.
-func (v *Inventory) FindNodesInLists(count func(path string, isSummary bool) []uint64) {
+// SlotCounter returns the keys of a list by slot, or nil if it cannot be of a shard. Only the caller can read lists.
+type SlotCounter func(path string, isSummary bool) []uint64
+
+// FindNodesInLists sets the Layout if the inputs are lists of keys, logs or summary files with disjoint slots.
+func (v *Inventory) FindNodesInLists(count SlotCounter) {
+	if shards := v.disjointLists(count); haveOwnSlots(shards...) {
+		v.Layout = v.inferredLayout(shards, nodesOfFiles)
+	}
+}
+
+// disjointLists returns several lists as saves, or nil if they share a slot.
+func (v *Inventory) disjointLists(count SlotCounter) (shards []*Save) {
 	files := v.listsOfKeys()
 	if len(files) < 2 {
-		return
+		return nil
 	}
-	var shards []*Save
 	holders := make([]*Save, slot.DefaultCount)
 	for _, f := range files {
-		s := &Save{file: f, naming: naming{name: v.Name(f.path)}}
+		s := &Save{file: f, naming: naming{name: v.Name(f.path)}, census: census{bySlot: make([]uint32, slot.DefaultCount)}}
 		bySlot := count(f.path, f.kind == summary)
 		for at, keys := range bySlot {
 			if keys > 0 && !s.claim(slot.Slot(at), holders) {
-				return
+				return nil
 			}
 		}
 		if s.keys == 0 && (bySlot == nil || f.kind != monitorLog) { // a node may be idle
-			return
+			return nil
 		}
 		shards = append(shards, s)
 	}
-	if haveOwnSlots(shards...) {
-		v.Layout = v.inferredLayout(shards, nodesOfFiles)
-	}
+	return shards
 }
 
 // RowNodes is what the rows of analyze dump say about their cluster.

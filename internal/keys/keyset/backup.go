@@ -83,26 +83,31 @@ func (s *Summary) addInventory(o *Options) {
 	}
 }
 
-// FindNodes completes an inventory whose inputs are the lists or summary files of a cluster's nodes, or rows that name them. It reads a
-// whole list only if its beginning avoids a range of slots.
+// FindNodes completes an inventory whose inputs are the lists or summary files of a cluster's nodes, or rows that name them.
 func FindNodes(ctx context.Context, v *inventory.Inventory, format Format, threads int) {
-	const headBytes = 1 << 20
+	v.FindNodesInRows(func(path string) *inventory.RowNodes { return nodesOfRows(ctx, v, path) })
+	v.FindNodesInLists(slotCounter(ctx, format, threads))
+}
+
+// slotCounter reads a whole list only if its beginning avoids a range of slots, or has too few slots to tell.
+func slotCounter(ctx context.Context, format Format, threads int) inventory.SlotCounter {
+	const headBytes, fewSlots = 1 << 20, 32
 	bySlot := func(input string, stdin io.Reader) []uint64 {
 		s, _ := Read(ctx, []string{input}, Options{Format: format, Threads: threads, Stdin: stdin, BinsOnly: true}) // the real reading reports errors
 		return s.Bins.BySlot(Keys, slot.DefaultCount)
 	}
-	v.FindNodesInRows(func(path string) *inventory.RowNodes { return nodesOfRows(ctx, v, path) })
-	v.FindNodesInLists(func(path string, isSummary bool) []uint64 {
+	return func(path string, isSummary bool) []uint64 {
 		file, err := os.Open(path)
 		if err != nil {
 			return nil
 		}
 		defer file.Close()
 		if info, err := file.Stat(); err == nil && info.Size() > headBytes && !isSummary {
-			if head := bySlot("-", io.LimitReader(file, headBytes)); slices.Max(head) > 0 && inventory.Gaps(head, nil) == nil {
+			head := bySlot("-", io.LimitReader(file, headBytes))
+			if lists.SumOf(head, func(n uint64) uint64 { return min(n, 1) }) > fewSlots && inventory.Gaps(head, nil) == nil {
 				return nil
 			}
 		}
 		return bySlot(path, nil)
-	})
+	}
 }

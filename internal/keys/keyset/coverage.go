@@ -54,6 +54,8 @@ func (s *Summary) requestGaps() []slot.Range {
 	var keys []uint64
 	if !s.hasOnly(Monitor) {
 		keys = s.Bins.BySlot(Keys, slot.DefaultCount)
+	} else if l := s.nodes.layout; l != nil && l.From != "" {
+		return l.Owners.Owned(slot.NoOwner)
 	}
 	return inventory.Gaps(s.Bins.BySlot(Ops, slot.DefaultCount), keys)
 }

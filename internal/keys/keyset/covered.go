@@ -1,6 +1,7 @@
 package keyset
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,10 +80,19 @@ func (s *Summary) filesToFill(gaps []slot.Range, m Measure) int {
 	return max(1, len(n.owners.Nodes)-len(inUse))
 }
 
-// UseTopology tells Covered the real nodes, if Options.Owners has not.
-func (s *Summary) UseTopology(t *slot.Topology) {
-	if t != nil && t != s.nodes.owners {
-		s.nodes.owners, s.nodes.holders = t, nil
+// useTopology finds the nodes of Options.Topology that have no file.
+func (s *Summary) useTopology(ctx context.Context, o *Options) {
+	if o.Topology != s.nodes.owners {
+		s.nodes.owners, s.nodes.holders = o.Topology, nil
+	}
+	hasAllNodes := func(in Note) bool { return in.Format == Live || in.Format == SlotStats || IsLive(in.Name) }
+	emptySummary := s.parts.count > 0 && slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Lines == 0 }) // Covered counts those
+	if emptySummary || s.cannotLackNodes() || o.Topology.Count() != slot.DefaultCount || slices.ContainsFunc(s.Inputs, hasAllNodes) {
+		return
+	}
+	ofCluster := slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Dump.Cluster })
+	if l, missing := o.Inventory.PartOf(o.Topology, s.Bins.BySlot(Keys, slot.DefaultCount), ofCluster, slotCounter(ctx, o.Format, o.Threads)); missing != nil {
+		s.nodes.layout, s.missing = l, missing
 	}
 }
 

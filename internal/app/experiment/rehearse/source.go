@@ -245,11 +245,15 @@ func commandRate(ctx context.Context, n *nodes.Nodes) *float64 {
 // readKeys reads the inputs, as analyze fit does.
 func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progress) (err error) {
 	miners := &templates.Miners{Configure: func(m *template.Miner) { m.Spread = true }}
+	var given *slot.Topology
+	if e.Topology != "" && !s.EvenLayout {
+		given = s.owners
+	}
 	began := time.Now()
 	s.summary, err = keyset.Read(ctx, e.Inputs, keyset.Options{
 		Visit: miners.Visit, VisitPart: miners.VisitPart, Stdin: os.Stdin, Access: e.Access, Monitor: e.Monitor,
 		ByLength: true, Lengths: true, Encodings: true, Ranked: namedKeys, ClusterMode: true, RankTags: keyset.Bytes,
-		Warn: progress.Note, Watch: progress.Watch, Inventory: s.files,
+		Warn: progress.Note, Watch: progress.Watch, Inventory: s.files, Topology: given,
 	})
 	sums := s.summary
 	switch {
@@ -261,9 +265,6 @@ func (e *Experiment) readKeys(ctx context.Context, s *source, progress run.Progr
 		return errors.New("there are no keys: nothing to rehearse")
 	case !sums.HasBytes || !slices.ContainsFunc(sums.Inputs, func(in keyset.Note) bool { return in.Format != keyset.Monitor }):
 		return errors.New("the inputs do not have the sizes of all keys: want a running cluster, RDB files or summary files")
-	}
-	if e.Topology != "" {
-		sums.UseTopology(s.owners)
 	}
 	if err := sums.Covered(keyset.Bytes).CheckPlan(s.owners); err != nil {
 		return err
