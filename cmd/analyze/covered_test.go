@@ -231,3 +231,14 @@ func TestNodesOfATopologyWithoutAFile(t *testing.T) {
 		}
 	}
 }
+
+func TestNodesThatAFilterLeavesOutAreUnknown(t *testing.T) {
+	testkit.Long(t)
+	url, _, _ := unbalancedCluster(t)
+	dumps, topology := threeOfFour(t)
+	summary := writeFile(t, "part", expect(t, []string{"keys", "--partial", url, "--node=0"}))
+	for _, args := range [][]string{{url, "--node=0"}, {summary}, append([]string{"--slot=0-4000"}, dumps[:3]...)} {
+		expect(t, append([]string{"keys"}, args...), "A part of a cluster: only", "!Slot skew", "!analyze plan", "!#missing_keys")
+	}
+	expect(t, append([]string{"keys", "--topology", topology, "--node=0,3"}, dumps...), "among the 2 covered nodes: 2.000")
+}

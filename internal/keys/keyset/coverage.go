@@ -36,10 +36,12 @@ func (s *Summary) hasOnly(formats ...Format) bool {
 
 func (s *Summary) keyGaps() []slot.Range {
 	switch {
+	case s.Recipe().PicksSlots && s.picked == nil: // a summary file does not list the slots of its filter
+		return inventory.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), nil)
 	case s.hasOnly(Monitor) || slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format == Live }):
 		return nil
 	case s.nodes.layout == nil:
-		return inventory.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), nil)
+		return inventory.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), s.picked)
 	case len(s.missing) > 0:
 		return s.nodes.layout.Owners.Owned(slot.NoOwner)
 	}
@@ -51,7 +53,7 @@ func (s *Summary) requestGaps() []slot.Range {
 	if s.LoggedRequests == 0 || watched || s.hasOnly(AOF, RDB) {
 		return nil
 	}
-	var keys []uint64
+	keys := s.picked
 	if !s.hasOnly(Monitor) {
 		keys = s.Bins.BySlot(Keys, slot.DefaultCount)
 	} else if l := s.nodes.layout; l != nil && l.From != "" {

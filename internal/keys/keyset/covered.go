@@ -58,8 +58,16 @@ func (s *Summary) Covered(m Measure) Covered {
 	if (m == Ops || s.hasOnly(Monitor)) && !allLogged && idle < s.filesToFill(s.requestGaps(), Ops) {
 		set(s.requestGaps(), slot.NoOwner)
 	}
+	if s.AllNodes || (s.Partial && s.unread == nil) {
+		set(t.Owned(slot.NoOwner), known)
+	}
 	set(s.unread, slot.NoOwner)
-	if (s.cannotLackNodes() && s.unread == nil) || t.Slots(slot.NoOwner) == 0 {
+	for at, picked := range s.picked {
+		if picked == 0 {
+			t.SetOwner(slot.Slot(at), slot.NoOwner)
+		}
+	}
+	if t.Slots(slot.NoOwner) == 0 {
 		return nil
 	}
 	return t.Owned(known)

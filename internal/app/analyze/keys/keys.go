@@ -88,9 +88,10 @@ type Report struct {
 	details   bool // show everything
 	kindRows  int  // the largest number of kinds in the table
 
-	covered   keyset.Covered // by the focus
-	owners    *slot.Topology // of Nodes
-	nodeCount int            // with the unknown ones
+	picksSlots bool           // by --slot or --node
+	covered    keyset.Covered // by the focus
+	owners     *slot.Topology // of Nodes
+	nodeCount  int            // with the unknown ones
 
 	largeTags  []contributor // by the focus, the heaviest first
 	charts     []plot.Slots  // by measure, the focus first
@@ -248,6 +249,7 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 		focus:        o.kindsBy(s),
 		focusOnly:    o.ByGiven,
 		supposed:     !o.NodesGiven && areDumps(s.Inputs),
+		picksSlots:   s.Recipe().PicksSlots,
 		narrowed:     o.Narrowed,
 		monitor:      o.Monitor,
 		monitored:    s.Monitored.Round(time.Millisecond),

@@ -253,6 +253,9 @@ func New(s *keyset.Summary, a Assumptions, stop <-chan struct{}) (*Report, error
 
 // Covered returns the slots for which all loads that decide the size are known.
 func (a *Assumptions) Covered(s *keyset.Summary) keyset.Covered {
+	if s.Recipe().PicksSlots { // the user wants a cluster for just these keys
+		return nil
+	}
 	if a.Traffic != nil {
 		return s.Covered(keyset.Ops)
 	}
