@@ -242,3 +242,10 @@ func TestNodesThatAFilterLeavesOutAreUnknown(t *testing.T) {
 	}
 	expect(t, append([]string{"keys", "--topology", topology, "--node=0,3"}, dumps...), "among the 2 covered nodes: 2.000")
 }
+
+func TestSixFilesWithThreeTagsAreSixNodes(t *testing.T) {
+	_, dumps, logs, _ := taggedCluster(t, 3)
+	for _, inputs := range [][]string{dumps, logs} {
+		expect(t, append([]string{"keys"}, inputs...), "Slot skew: 2.000", "!(assumed)")
+	}
+}

@@ -72,7 +72,7 @@ func (v *Inventory) findLayout(maps []slotMap) {
 			v.Notices.Add(Missing(gaps))
 		}
 	}
-	if haveOwnSlots(v.Saves...) || isOneNodeWithEmptyOnes(v.Saves) {
+	if haveOwnSlots(v.Saves...) || isOneNodeWithEmptyOnes(v.Saves) || (areTaggedNodes(v.Saves) && len(byTime(v.Saves)) == 1) {
 		v.Layout = v.inferredLayout(v.Saves, nodesOfFiles)
 		return
 	}

@@ -25,7 +25,7 @@ type SlotCounter func(path string, isSummary bool) []uint64
 
 // FindNodesInLists sets the Layout if the inputs are lists of keys, logs or summary files with disjoint slots.
 func (v *Inventory) FindNodesInLists(count SlotCounter) {
-	if shards := v.disjointLists(count); haveOwnSlots(shards...) {
+	if shards := v.disjointLists(count); haveOwnSlots(shards...) || areTaggedNodes(shards) {
 		v.Layout = v.inferredLayout(shards, nodesOfFiles)
 	}
 }
@@ -44,7 +44,9 @@ func (v *Inventory) disjointLists(count SlotCounter) (shards []*Save) {
 			if keys > 0 && !s.claim(slot.Slot(at), holders) {
 				return nil
 			}
+			s.bySlot[at] = uint32(keys)
 		}
+		s.keys = lists.Sum(bySlot)
 		if s.keys == 0 && (bySlot == nil || f.kind != monitorLog) { // a node may be idle
 			return nil
 		}

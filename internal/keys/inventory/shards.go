@@ -45,6 +45,16 @@ func isOneNodeWithEmptyOnes(saves []*Save) bool {
 		!slices.ContainsFunc(saves, func(s *Save) bool { return !s.isOfMoment(full[0]) })
 }
 
+// areTaggedNodes reports whether saves with too few hash tags for haveOwnSlots fit a new cluster of as many nodes.
+func areTaggedNodes(saves []*Save) bool {
+	const leastNodes, keysPerTag = 3, 2
+	if len(saves) < leastNodes || slices.ContainsFunc(saves, func(s *Save) bool { return s.damaged || s.keys < keysPerTag*uint64(s.used.count) }) {
+		return false
+	}
+	_, atHome := holders(saves, slot.Even(slot.DefaultCount, make([]slot.Node, len(saves))))
+	return atHome > 0 && atHome == lists.SumOf(saves, func(s *Save) uint64 { return s.keys })
+}
+
 // slotUse counts the slots in which a save has keys.
 type slotUse struct {
 	used  float64
