@@ -75,6 +75,11 @@ func TestAPartOfAClusterInEveryCommand(t *testing.T) {
 			expect(t, []string{"size", dumps, "--node-memory=1gb"}, "For a part of a cluster")
 			expect(t, []string{"schemes", dumps, "--timing=1ms", "--format=json"}, "hash_slots_left_out", `!"hash slots"`)
 			expect(t, []string{"diff", summary, dumps}, "For a part of a cluster")
+			whole := writeFile(t, "all.rdb", rdbOf(all))
+			for _, sides := range [][]string{{dumps, whole}, {whole, dumps}} {
+				expect(t, append([]string{"diff", "--interval=7d", nodes, "--node-memory=1gb", "--out", t.TempDir()}, sides...),
+					"For a part of a cluster", "Nothing has grown", "!user:")
+			}
 			expect(t, []string{"cache", log, dumps, "--policy=allkeys-lru"}, "For a part of a cluster")
 			var change diff.Report
 			text, _ := analyzeOK(t, "", "diff", summary, dumps, nodes, "--format=json")

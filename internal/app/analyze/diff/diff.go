@@ -75,7 +75,8 @@ type Report struct {
 
 	judge
 	top           int
-	covered       keyset.Covered // by NEW
+	covered       keyset.Covered // by NEW, unless a filter has chosen the slots
+	common        *commonSlots   // set if only those are compared
 	unsure        bool           // the inputs may not be the same whole system, one after the other
 	firstFullDays *float64       // the earliest DaysToFull of all nodes
 }
@@ -181,8 +182,11 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 		return r, err
 	}
 	r.Doubts = r.Notices.Texts()
+	r.limitToCommonSlots(a, b, o.Owners)
 	r.addNotices()
-	r.covered = b.Covered(keyset.Keys)
+	if !b.Recipe().PicksSlots {
+		r.covered = b.Covered(keyset.Keys)
+	}
 	r.unsure = r.Notices.Has(wrongOrder) || r.Notices.Has(otherSlots) || r.copiesDisagree() || isUnsure(a, o) || isUnsure(b, o)
 	for _, g := range o.Gates {
 		if g.Metric == Growth && !g.Relative && !r.byBytes {
@@ -191,6 +195,38 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 		r.Gates = append(r.Gates, r.judgeGate(g))
 	}
 	return r, nil
+}
+
+// commonSlots describes the slots that both keysets cover.
+type commonSlots struct {
+	slots     []slot.Slot
+	oldAmount float64
+}
+
+// limitToCommonSlots corrects the growth if one keyset lacks nodes that the other has, and drops what is not known by slot.
+func (r *Report) limitToCommonSlots(a, b *keyset.Summary, owners *slot.Topology) {
+	was, is := a.Covered(keyset.Keys), b.Covered(keyset.Keys)
+	otherNodes := r.Notices.Has(otherSlots) || (owners != nil && !slices.Equal(was.Unknown(owners), is.Unknown(owners)))
+	if !otherNodes || slices.Equal(was, is) {
+		return
+	}
+	m := keyset.Keys
+	if r.byBytes {
+		m = keyset.Bytes
+	}
+	r.common, r.Growth = &commonSlots{}, 0
+	before, after := loadsOf(a, m), loadsOf(b, m)
+	for at := range slot.Slot(slot.DefaultCount) {
+		if was.Holds(at) && is.Holds(at) {
+			r.common.slots = append(r.common.slots, at)
+			r.common.oldAmount += before[at]
+			r.Growth += after[at] - before[at]
+		}
+	}
+	r.Changed = r.Growth != 0
+	r.Unplaced, r.LeftOut = r.Growth, 0
+	r.Kinds, r.Keys, r.Slots = []Kind{}, []Key{}, nil
+	r.Trend, r.Outside, r.Overstated = nil, nil, nil
 }
 
 // isUnsure reports whether a keyset has a doubt that no gate may pass over. The files

@@ -74,6 +74,9 @@ func (r *Report) daysReading(days *float64, event string) gate.Reading {
 
 // oldAmount returns the size of OLD, in the unit of the report.
 func (r *Report) oldAmount() float64 {
+	if r.common != nil {
+		return r.common.oldAmount
+	}
 	if r.byBytes {
 		return r.Old.realBytes()
 	}

@@ -10,6 +10,8 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/inventory"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 )
@@ -25,7 +27,7 @@ func (r *Report) Document() *human.Document {
 		shrank.Role = human.Detail
 	}
 	return &human.Document{Title: "Keyspace growth", Sections: []human.Section{
-		{Lead: slices.Concat(r.covered.Lead(), r.headline(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
+		{Lead: slices.Concat(r.lead(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
 		gate.Section(r.Gates),
 		{Pictures: r.pictures()},
 		r.summary(),
@@ -78,6 +80,19 @@ func span(seconds float64) string {
 		return fmt.Sprintf("%.1f days", days)
 	}
 	return human.Seconds(seconds)
+}
+
+// lead returns the headline, after the slots to which it applies.
+func (r *Report) lead() []human.Line {
+	const advice = "; give the files of all primaries."
+	switch {
+	case r.common == nil:
+		return append(r.covered.Lead(), r.headline()...)
+	case r.common.slots == nil:
+		return human.Say("For a part of a cluster: OLD and NEW have no slot in common" + advice)
+	}
+	both := inventory.DescribeGaps(slot.Ranges(r.common.slots))
+	return append(human.Say("For a part of a cluster: only the slots "+both+" are in both OLD and NEW, and are compared"+advice), r.headline()...)
 }
 
 // headline returns how much has grown, and what.
