@@ -6,8 +6,6 @@ import (
 	"iter"
 	"regexp"
 	"strconv"
-
-	"slotbench/internal/redis/rdb"
 )
 
 // guess finds the columns of a table without a header from the numbers in its
@@ -323,7 +321,7 @@ func (c *columns) allTyped(head []byte) bool {
 	records := 0
 	for record := range c.records(head) {
 		fields := bytes.Split(record, []byte{c.separator})
-		if len(fields) != c.count || parseKind(bytes.Trim(fields[c.at[kindColumn]], `"`)) == rdb.None {
+		if len(fields) != c.count || !namesType(bytes.Trim(fields[c.at[kindColumn]], `"`)) {
 			return false
 		}
 		for _, at := range []int{c.at[bytesColumn], c.at[opsColumn]} {

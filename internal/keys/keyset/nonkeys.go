@@ -115,6 +115,12 @@ func checkLines(head []byte) (remark string, err error) {
 	return "", nil
 }
 
+// moduleType matches the types of the usual modules.
+var moduleType = regexp.MustCompile(`^(ReJSON-RL|MBbloom(--|CF)|\w{4}-TYPE|bloomfltr|graphdata|trietype0|vectorset)$`)
+
+// namesType reports whether a word is an answer of TYPE.
+func namesType(word []byte) bool { return parseKind(word) != rdb.None || moduleType.Match(word) }
+
 // hasTypeColumn reports whether the same one of several words names a type in every line. It counts
 // from the end, since a key may contain blanks.
 func hasTypeColumn(head []byte) bool {
@@ -126,7 +132,7 @@ func hasTypeColumn(head []byte) bool {
 		}
 		types := uint64(0)
 		for i, word := range words {
-			if parseKind([]byte(word)) != rdb.None {
+			if namesType([]byte(word)) {
 				types |= 1 << (len(words) - 1 - i)
 			}
 		}

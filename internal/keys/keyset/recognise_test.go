@@ -308,7 +308,8 @@ func TestColumnsBetweenBlanks(t *testing.T) {
 	const rows = "user:1 string 70 -1\nuser:2  hash 9000 3600\n"
 	for text, refused := range map[string]bool{
 		rows: true,
-		rows + "gone none  -2\n\nmy key zset 80 -1\n": true,
+		rows + "doc ReJSON-RL 72 -1\ncpu TSDB-TYPE 90 -1\n": true,
+		rows + "gone none  -2\n\nmy key zset 80 -1\n":       true,
 		rows + "user:3\n":                   false,
 		"wish list of ann\nthe tea set b\n": false,
 		"list\nhash\n":                      false,
