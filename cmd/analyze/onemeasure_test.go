@@ -27,3 +27,7 @@ func TestTablesFollowTheHeadline(t *testing.T) {
 		}
 	}
 }
+
+func TestOneKeyIsSingular(t *testing.T) {
+	expect(t, []string{"keys", writeKeys(t, numbered("user:%d", 1, 10))}, "1 key takes")
+}

@@ -139,7 +139,9 @@ func (r *Report) describeAll() string {
 		return fmt.Sprintf("%s, after which none of their keys is left.", human.Counted(r.LoggedOps, "operation"))
 	}
 	text := human.Counted(r.Keys, "key")
-	if r.HasBytes {
+	if r.HasBytes && r.Keys == 1 {
+		text += " takes " + human.Bytes(r.Bytes)
+	} else if r.HasBytes {
 		text += " take " + human.Bytes(r.Bytes)
 	}
 	if r.onlyWatched() {
