@@ -18,7 +18,6 @@ var (
 	SlotsGuessed      = notice.Define("empty_slots_assumed", notice.Note)
 	SizesSampled      = notice.Define("sizes_sampled", notice.Note, keyset.MetricMemory)
 
-	sizesModelled   = notice.Define("sizes_modelled", notice.Note, keyset.MetricMemory)
 	opsAreTime      = notice.Define("ops_are_cpu_time", notice.Warning, keyset.MetricOps)
 	countersReset   = notice.Define("slot_counters_reset", notice.Warning, keyset.MetricOps)
 	keysUntracked   = notice.Define("keys_untracked", notice.Warning, keyset.MetricKeys)
@@ -26,6 +25,9 @@ var (
 	unknownCommands = notice.Define("unknown_commands", notice.Warning)
 	someQuoted      = notice.Define("some_lines_quoted", notice.Warning)
 )
+
+// SizesModelled says how accurate the bytes of files are.
+var SizesModelled = notice.Define("sizes_modelled", notice.Note, keyset.MetricMemory)
 
 // PartialNotice returns a notice if the inputs were not read to their end.
 func PartialNotice(partial bool) notice.List {
@@ -45,7 +47,7 @@ func NoticesOf(s *keyset.Summary) notice.List {
 		all.Addf(someQuoted, "analyze removed the quotes that only %s had. If they belong to the keys, use --input raw.", human.Counted(s.QuotedLines, "line"))
 	}
 	if s.HasModelledMemory() && s.Keys > 0 {
-		all.Addf(sizesModelled, "Bytes come from a model, without the tables that hold the keys. "+
+		all.Addf(SizesModelled, "Bytes come from a model, without the tables that hold the keys. "+
 			"For small keys, they are often 10 to 45 %% below used_memory. analyze size adds the tables.")
 	}
 	if s.Sampled {

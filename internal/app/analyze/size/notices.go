@@ -31,6 +31,12 @@ var (
 // addNotices adds all notices, and fills the older field Doubts. findings are those of accountForUsage.
 func (r *Report) addNotices(s *keyset.Summary, findings notice.List) {
 	r.Notices = slices.Concat(productNotices(s), r.excessNotices(), findings, r.Assumed.Growth.Notices, r.inputNotices(s), r.layoutNotices(), report.NoticesOf(s))
+	for i, n := range r.Notices {
+		if n.Code == report.SizesModelled.Code {
+			r.Notices[i].Text = "A node's memory comes from a model that includes the tables of the keys. It is mostly within 8 % of used_memory in a cluster, " +
+				"but up to 15 % too high for small strings, and 25 % for a standalone server."
+		}
+	}
 	r.Doubts = slices.Concat(r.Notices, s.Notices()).
 		Of(OutsideKeys, overheadRaised, GrowthInDoubt, filtered, otherDatabases, sizesAsGiven, keyset.Unsized, report.SizesSampled, fewRequests).Texts()
 }
