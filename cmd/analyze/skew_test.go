@@ -16,7 +16,7 @@ func TestGuessedSlotsAreNoFacts(t *testing.T) {
 		expect(t, []string{"keys", folder, "--by", "keys", "--details", "--format", format},
 			"the hash tag {", "slot ranges of the nodes are unknown", "!more slots", "!uneven ownership", "! 0 slots", "!-16383")
 	}
-	expect(t, []string{"keys", folder, "--format", "csv-nodes"}, ",filter,slots_guessed\n", ",true\n", "!,false\n")
+	expect(t, []string{"keys", folder, "--format", "csv-nodes"}, ",filter,slots_guessed,covered_slots\n", ",true,\n", "!,false,\n")
 	expect(t, []string{"keys", folder, "--format", "csv"}, "node,,5,,0,", "!-16383")
 	expect(t, []string{"keys", folder, "--format", "json"}, `"slots_guessed":true`, "#empty_slots_assumed")
 	expect(t, []string{"plan", folder}, "empty slots are assumed", "!0 → 2,73")
