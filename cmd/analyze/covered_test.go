@@ -256,4 +256,5 @@ func TestSixFilesWithThreeTagsAreSixNodes(t *testing.T) {
 	for _, inputs := range [][]string{dumps, logs} {
 		expect(t, append([]string{"keys"}, inputs...), "Slot skew: 2.000", "!(assumed)")
 	}
+	expect(t, append([]string{"plan"}, dumps...), "!The plan moves")
 }
