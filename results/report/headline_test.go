@@ -194,3 +194,19 @@ func TestMarkdownIsTheSameOnATerminal(t *testing.T) {
 		t.Errorf("on a terminal:\n%s\nin a pipe:\n%s", &shown, &piped)
 	}
 }
+
+func TestOnlyALaunchedServerIsCalledTheLimit(t *testing.T) {
+	for launched, want := range map[bool]string{
+		true:  "40.1 MB/s; limited by the server",
+		false: "40.1 MB/s; limited by the server or the network",
+	} {
+		rec := full()
+		rec.Target.Launched = launched
+		rec.Probe.LimitedBy = results.LimitedByServer
+		rec.Totals.BytesIn = 900 * rec.Totals.Requests
+		rec.Totals.BytesOut = 100 * rec.Totals.Requests
+		if got := runHeadline(rec).columns[0].remark("capacity"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

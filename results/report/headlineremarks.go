@@ -70,16 +70,21 @@ func (c *column) intervalText(metric string) string {
 	return fmt.Sprintf("95 %% interval %s … %s", gate.Format(f.Interval.Low, f.Unit), gate.Format(f.Interval.High, f.Unit))
 }
 
-// limitText says what limited a closed loop, unless a footnote doubts its figure.
+// limitText returns the traffic of a closed loop, and what limited it unless a footnote doubts its figure.
 func (c *column) limitText(metric, limit string) string {
-	var clients string
-	if c.first().Config.GivenConnections {
-		clients = "with " + clientsAndPipeline(c.first())
+	rec := c.first()
+	var clients, traffic string
+	if rec.Config.GivenConnections {
+		clients = "with " + clientsAndPipeline(rec)
+	}
+	// The search for the peak counts no bytes, but sends the same mix as the measurement.
+	if t, f := rec.Totals, c.figure(metric); t.BytesIn > 0 && t.Requests > 0 && f.IsShown() {
+		traffic = gate.Format(f.Value*float64(t.BytesIn+t.BytesOut)/float64(t.Requests), gate.BytesPerSecond)
 	}
 	if limit == "" || c.figure(metric).Why != "" {
-		return clients
+		return clauses(clients, traffic)
 	}
-	return clauses(clients, "limited by the "+limit)
+	return clauses(clients, traffic, "limited by "+tables.Limit(limit, rec.Target))
 }
 
 // spreadText says how far the probe of another run may differ, if that is known.

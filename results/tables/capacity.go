@@ -98,7 +98,7 @@ func CapacityMethod(c *results.Capacity) human.Section {
 		t.Add("peak throughput", "at least "+human.Ops(peakOf(c))+"; a closed loop reached less")
 	case c.ProbeLimitedBy != "":
 		t.Add("peak throughput", human.Ops(c.ProbePerSec))
-		t.Add("peak limited by", "the "+human.Clean(c.ProbeLimitedBy))
+		t.Add("peak limited by", Limit(c.ProbeLimitedBy, c.Target))
 	default:
 		t.Add("peak throughput", human.Optional(If(c.ProbePerSec > 0, c.ProbePerSec), human.Ops))
 	}
@@ -142,4 +142,15 @@ func countTrials(trials []results.CapacityTrial, matches func(results.CapacityTr
 		}
 	}
 	return n
+}
+
+// Limit words what limited a closed loop. To a client, a full link looks like a busy server.
+func Limit(limitedBy string, t results.Target) string {
+	switch {
+	case !t.Launched && limitedBy == results.LimitedByServer:
+		return "the server or the network"
+	case !t.Launched && limitedBy == results.LimitedByEither:
+		return "the server, network or connections"
+	}
+	return "the " + human.Clean(limitedBy)
 }
