@@ -259,7 +259,7 @@ func amongSection(c *compare.Comparison) human.Section {
 	}
 	t := human.NewTable("", "change", fmt.Sprintf("%.0f %% interval", 100*c.Confidence), "p", "").Texts(4)
 	for i := range c.Among {
-		change := supported(c, c.Among[i]).Primary()
+		change := worded(c, c.Among[i]).Primary()
 		t.Add(versus(&c.Among[i]), shownChange(change), intervalText(change.Interval), pText(change.Corrected), outcomeText(change))
 	}
 	return human.Section{Title: "The candidates compared with each other: " + metricTitle(c.Primary), Table: t}

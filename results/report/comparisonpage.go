@@ -158,7 +158,7 @@ func overview(c *compare.Comparison, h *headline, notices notice.List) []human.S
 		answer.Lead = append(answer.Lead, human.Line{Text: "Read the " + human.Counted(n, "warning") + " first.", Indented: true, Link: human.NoticesID})
 	}
 	for _, r := range h.rows {
-		if r.kind == mainRow || r.metric == c.Primary || r.metric == "cpu" || r.metric == "memory" {
+		if r.kind == mainRow || r.metric == c.Primary || r.metric == "cpu" || r.metric == "memory" || r.metric == "memory.key" {
 			answer.Pictures = append(answer.Pictures, rowBars(h.heads, r)...)
 		}
 	}

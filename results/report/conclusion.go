@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/product"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
@@ -33,6 +34,39 @@ func supported(c *compare.Comparison, p compare.Pair) *compare.Pair {
 		return change
 	})
 	return &p
+}
+
+// worded is like supported, and also withholds the claims that would mislead people.
+func worded(c *compare.Comparison, tested compare.Pair) *compare.Pair {
+	p := supported(c, tested)
+	base, other := c.Side(p.Base), c.Side(p.Other)
+	if base == nil || other == nil || len(base.Records()) == 0 {
+		return p
+	}
+	for i, change := range p.Changes {
+		if why := whyMisleading(change, base.Records()[0], other.Records()[0]); why != "" && differs(&change) {
+			p.Changes[i].Outcome = compare.NoClaim
+			p.Changes[i].Note = why
+		}
+	}
+	return p
+}
+
+// whyMisleading says why a real difference between two runs makes neither the better one, or returns "".
+func whyMisleading(change compare.Change, a, b *results.Record) string {
+	switch unit := assess.Named(change.Metric).Unit; {
+	case unit != gate.Bytes || change.Primary:
+	case change.Metric == "memory" || !knowsKeyMemory(a) || !knowsKeyMemory(b):
+		return "it includes the empty process"
+	case mayGrowWithSpeed(a) || mayGrowWithSpeed(b):
+		return "the faster system may have been sent more data"
+	}
+	return ""
+}
+
+func knowsKeyMemory(rec *results.Record) bool {
+	_, known := assess.Named("memory.key").Value(rec)
+	return known && assess.KnowsGrowth(rec)
 }
 
 // differs reports whether a change, which may be nil, shows a difference.
@@ -85,7 +119,7 @@ func (h *headline) conclusions(c *compare.Comparison) []human.Line {
 	if len(c.Against) > 0 && isSingleRuns(c) {
 		return human.Say(fmt.Sprintf("Single runs differ by chance: --runs %d tests which differences are real.", c.MinRuns))
 	}
-	return lists.Map(c.Against, func(p compare.Pair) human.Line { return h.conclusion(supported(c, p)) })
+	return lists.Map(c.Against, func(p compare.Pair) human.Line { return h.conclusion(worded(c, p)) })
 }
 
 // conclusion returns what a pair's runs show, and what they cannot show.

@@ -1,7 +1,9 @@
 package report
 
 import (
+	"encoding/json"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -76,5 +78,64 @@ func TestALowScreenKeepsTheRowsOfTheConclusion(t *testing.T) {
 	}
 	if want := ",footnotes,service_p90_us,service_p99_us\n"; !strings.Contains(sheet.String(), want) {
 		t.Errorf("want %q in:\n%s", want, &sheet)
+	}
+}
+
+// closedLoops compares two sides of closed loops, each with one operation in JSON. The second has half
+// the throughput and twice the resident memory, and its keys need keyBytes instead of 300.
+func closedLoops(t *testing.T, primary string, keyBytes int64, operations ...string) *compare.Comparison {
+	t.Helper()
+	sides := []compare.Side{contender("a", 8, 1), contender("b", 8, 1)}
+	for i, side := range sides {
+		for _, run := range side.Runs {
+			rec := run.Record
+			rec.Started = rec.Started.Add(time.Duration(i) * time.Second)
+			rec.Migrations = nil
+			rec.Pacing = nil
+			rec.Totals.AtSaturation = true
+			rec.Totals.OpsPerSec /= float64(1 + i)
+			if err := json.Unmarshal([]byte(`{"operations": [`+operations[i]+`]}`), &rec.Config.Workload); err != nil {
+				t.Fatal(err)
+			}
+			for n := range rec.Nodes {
+				node := &rec.Nodes[n]
+				node.KeysStart = node.Keys
+				node.RSSBytes = new(int64(1+i) * 20e6)
+				node.Growth = &results.Growth{Keys: 1000, Bytes: 1000 * []int64{300, keyBytes}[i]}
+			}
+		}
+	}
+	c, err := compare.Compare(sides, compare.Options{Seed: 1, Primary: metricNamed(primary)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestConclusionOnMemory(t *testing.T) {
+	for name, test := range map[string]struct {
+		primary, command string
+		keyBytes         int64
+		want             string
+	}{
+		"a larger process": {"throughput", "SET", 300, ""},
+		"larger keys":      {"throughput", "SET", 600, "memory per key"},
+		"growing lists":    {"throughput", "RPUSH", 150, ""},
+		"on request":       {"memory", "SET", 300, "server memory"},
+	} {
+		operation := `{"command": "` + test.command + `"}`
+		c := closedLoops(t, test.primary, test.keyBytes, operation, operation)
+		h := comparisonHeadline(c)
+		if got := h.conclusions(c)[0].Text; regexp.MustCompile(`server memory|memory per key`).FindString(got) != test.want {
+			t.Errorf("%s: want %q as the memory in %q", name, test.want, got)
+		}
+		if !hasRow(h.rows, "memory.key") || hasRow(h.rows, "memory") != (test.primary == "memory") {
+			t.Errorf("%s: wrong rows: %q", name, headlineLines(h))
+		}
+		var sheet strings.Builder
+		err := Comparison(&sheet, "csv-table", c, Options{})
+		if err != nil || !strings.Contains(sheet.String(), ",memory_bytes") || c.Against[0].Change("memory").Outcome != compare.Worse {
+			t.Errorf("%s: programs have lost the resident memory: %v\n%s", name, err, &sheet)
+		}
 	}
 }

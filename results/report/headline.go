@@ -42,6 +42,7 @@ type column struct {
 	counts  results.RunCounts
 	side    *compare.Summary // nil outside a comparison
 	against *compare.Pair    // nil for the baseline, and if the runs are too few for statistics
+	tested  *compare.Pair    // the same with the claims that only CSV has
 }
 
 // row is a line of the table. The zero row is left out.
@@ -107,7 +108,8 @@ func comparisonHeadline(c *compare.Comparison) *headline {
 		side := &c.Sides[i]
 		col := &column{head: head, records: side.Records(), figure: side.Assessed, counts: side.RunCounts, side: side}
 		if i > 0 && min(side.Runs, c.Sides[0].Runs) >= c.MinRuns {
-			col.against = supported(c, c.Against[i-1])
+			col.against = worded(c, c.Against[i-1])
+			col.tested = supported(c, c.Against[i-1])
 		}
 		h.columns = append(h.columns, col)
 	}

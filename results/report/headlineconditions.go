@@ -110,29 +110,13 @@ const mixedCommands = 3
 // mixText returns the shares of the commands in the workload, or those that a replay sent.
 func mixText(rec *results.Record) string {
 	weights := map[string]float64{}
-	commands, _ := rec.Config.Workload["commands"].(map[string]any)
-	lines, _ := commands["send"].([]any)
-	operations, _ := rec.Config.Workload["operations"].([]any)
-	for _, item := range slices.Concat(operations, lines) {
-		fields, _ := item.(map[string]any)
-		name, _ := fields["name"].(string)
-		weight, given := fields["weight"].(float64)
-		if fields["clients"] != nil { // their speed decides the mix
+	for _, r := range requestsOf(rec) {
+		if r.ownClients { // their speed decides the mix
 			return sentMixText(rec)
 		}
-		if !given {
-			weight = 1
-		}
-		steps, _ := fields["steps"].([]any)
-		if len(steps) == 0 || fields["transaction"] == true { // each other step is a request
-			steps = []any{item}
-		}
-		for _, step := range steps {
-			own, _ := step.(map[string]any)
-			command, _ := own["command"].(string)
-			verb, _, _ := strings.Cut(command, " ")
-			weights[cmp.Or(strings.ToUpper(verb), name, "transaction")] += weight
-		}
+		command, _ := r.fields["command"].(string)
+		verb, _, _ := strings.Cut(command, " ")
+		weights[cmp.Or(strings.ToUpper(verb), r.name, "transaction")] += r.weight
 	}
 	if len(weights) == 0 {
 		return sentMixText(rec)

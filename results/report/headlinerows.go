@@ -46,7 +46,11 @@ func (h *headline) allRows() []row {
 	for _, m := range assess.Metrics {
 		isPeak := (m.Name == "throughput" || m.Name == "capacity") && h.all(assess.RateIsChosen) // one row stands for both
 		isWorse := func(c *column) bool {
-			return c.against != nil && orZero(c.against.Change(m.Name)).Outcome == compare.Worse
+			pair := c.against
+			if h.inSheet {
+				pair = c.tested
+			}
+			return pair != nil && orZero(pair.Change(m.Name)).Outcome == compare.Worse
 		}
 		if slices.ContainsFunc(h.columns, isWorse) && !hasRow(rows, m.Name) && !isPeak {
 			rows = append(rows, h.furtherRow(m.Name).as(worseRow))
@@ -383,7 +387,11 @@ func (h *headline) furtherMetrics() (metrics []string) {
 	for _, place := range []assess.Place{assess.PlainRow, assess.RepeatedRow} {
 		for _, m := range assess.Metrics {
 			if m.Place == place && (place == assess.PlainRow || h.isRepeated()) && m.MattersFor(h.records()) {
-				metrics = append(metrics, m.Name)
+				name := m.Name
+				if name == "memory" && !h.inSheet && h.all(knowsKeyMemory) {
+					name = "memory.key"
+				}
+				metrics = append(metrics, name)
 			}
 		}
 	}
