@@ -55,6 +55,10 @@ func worded(c *compare.Comparison, tested compare.Pair) *compare.Pair {
 // whyMisleading says why a real difference between two runs makes neither the better one, or returns "".
 func whyMisleading(change compare.Change, a, b *results.Record) string {
 	switch unit := assess.Named(change.Metric).Unit; {
+	case unit == gate.PerSecond || unit == gate.CPUMicros:
+		if x, y := keysPerRequest(a), keysPerRequest(b); max(x/y, y/x) > compare.LeastDifference {
+			return fmt.Sprintf("the loads name %.4g and %.4g keys a request", x, y)
+		}
 	case unit != gate.Bytes || change.Primary:
 	case change.Metric == "memory" || !knowsKeyMemory(a) || !knowsKeyMemory(b):
 		return "it includes the empty process"

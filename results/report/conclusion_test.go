@@ -139,3 +139,17 @@ func TestConclusionOnMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestNoConclusionOnTheThroughputOfUnequalRequests(t *testing.T) {
+	for operation, want := range map[string]string{
+		`{"command": "MGET", "keys": 20}`:             "but the loads name 1 and 20 keys a request",
+		`{"command": "mset {key} a {key} b"}`:         "1 and 2 keys",
+		`{"transaction": ["GET {key}", "GET {key}"]}`: "1 and 2 keys",
+		`{"command": "HMGET {key} a b"}`:              "in throughput (−50.0 %)",
+	} {
+		c := closedLoops(t, "throughput", 300, `{"command": "GET"}`, operation)
+		if got := comparisonHeadline(c).conclusions(c)[0].Text; !strings.Contains(got, want) || c.Against[0].Primary().Outcome != compare.Worse {
+			t.Errorf("%s: want %q in %q, and the test's own outcome in %+v", operation, want, got, c.Against[0].Primary())
+		}
+	}
+}

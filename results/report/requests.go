@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -57,4 +58,21 @@ func mayGrowWithSpeed(rec *results.Record) bool {
 		return c == nil || (c.Writes() && !slices.Contains([]string{"SET", "SETEX", "PSETEX", "MSET"}, c.Name))
 	}
 	return closedLoop(rec) && (lists.SumOf(rec.Nodes, gainedKeys) > rec.Config.Keys/100 || slices.ContainsFunc(requestsOf(rec), mayAppend))
+}
+
+// keysPerRequest returns the mean number of keys in a request. Each command counts as at least one.
+func keysPerRequest(rec *results.Record) float64 {
+	var keys, weights float64
+	for _, r := range requestsOf(rec) {
+		given, _ := r.fields["keys"].(float64)
+		steps, _ := r.fields["steps"].([]any)
+		lines, _ := r.fields["transaction"].([]any)
+		var named []keyspec.Key
+		if c, args := r.command(); c != nil {
+			named, _ = c.Keys(nil, args) // a bare command names none
+		}
+		keys += r.weight * max(given, float64(max(1, len(named), len(steps), len(lines))))
+		weights += r.weight
+	}
+	return cmp.Or(keys, 1) / cmp.Or(weights, 1)
 }
