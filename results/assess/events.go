@@ -65,7 +65,7 @@ func judgeEvents(rec *results.Record) []finding {
 		case e.Outcome == results.EventFailed && !isMigration: // failed migrations are reported elsewhere
 			reasons = append(reasons, failure(rec, "event_failed", "%s %s failed: %s", e.Name, e.Target, e.Error))
 		case isUnexplained(e) && errorsOf(e) > 0:
-			reasons = append(reasons, failure(rec, "outage_errors", "%s while %s was down, from %.3g s on, although no event stopped it",
+			reasons = append(reasons, failure(rec, "outage_errors", "%s while %s was unavailable, from %.3g s on, although no event stopped it",
 				failedText(e), e.Target, e.AtSeconds))
 		case e.ToBeExpected && errorsOf(e) > 0:
 			reasons = append(reasons, reason("event_errors", results.Valid, "%s during an event: %s, %s, from %.3g s on",

@@ -82,7 +82,7 @@ func takeoverText(rec *results.Record, e *results.Event) string {
 		parts = append(parts, fmt.Sprintf("%s took over after %s and an election", e.Successor, timeout))
 	case e.Successor != "":
 		parts = append(parts, e.Successor+" took over")
-	case timeout != "":
+	case timeout != "" && e.Target != timeline.EveryNode:
 		parts = append(parts, "no failover was seen; a replica takes over only after "+timeout)
 	}
 	if late := e.Outage.Late; late != nil && *late > e.Outage.StagesBy {

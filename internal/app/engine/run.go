@@ -93,6 +93,7 @@ func Run(ctx context.Context, plan Plan) (*results.Record, error) {
 	e.leaveTarget(ctx)
 	e.Earlier.WriteReceipt(ctx, e.statement, e.rec.Operations)
 	e.note(e.metrics.RefusedSwitches())
+	e.nodes.AskAgain(ctx)
 	e.note(e.nodes.OutageWarnings(e.rec.Measured, time.Now()))
 	e.finish(ctx, started, err)
 	return e.rec, nil

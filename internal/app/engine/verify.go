@@ -41,6 +41,7 @@ func (e *engine) verify(ctx context.Context) error {
 		return fmt.Errorf("after the events: %w", err)
 	}
 	e.note(warnings)
+	e.nodes.AskAgain(ctx)
 	e.fillOwners(topology)
 	values, err := e.Hooks.NewValues(topology)
 	if err != nil {

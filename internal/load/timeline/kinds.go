@@ -30,6 +30,9 @@ const (
 	Outage Kind = "outage"
 )
 
+// EveryNode is the target of an Outage in which all nodes fell silent together.
+const EveryNode = "every node"
+
 // Traits is a set of properties of a kind of event. Code that treats several
 // kinds alike asks for a trait, and does not list the kinds.
 type Traits uint16

@@ -1,12 +1,15 @@
 package events
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"slotbench/internal/app/engine/guard"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/cleanup"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
@@ -56,7 +59,7 @@ func (n *Nodes) nodeAway(node int, at time.Time, processEnded bool) {
 	n.disturbed.Store(true) // a replica may take over
 }
 
-// nodeBack records that a node answers again after its process had ended.
+// nodeBack records that a node answers again.
 func (n *Nodes) nodeBack(node int, at time.Time) {
 	n.setDown(node, false)
 	for _, outage := range n.allOutages() {
@@ -69,6 +72,20 @@ func (n *Nodes) nodeBack(node int, at time.Time) {
 			}
 		})
 		n.endOutage(outage, at)
+	}
+}
+
+// AskAgain looks for the return of the nodes that fell silent. Nothing else does once the load has ended.
+func (n *Nodes) AskAgain(ctx context.Context) {
+	asking, cancel := cleanup.Within(ctx, askAwayLimit)
+	defer cancel()
+	n.mu.Lock()
+	silent := lists.Where(n.outages, func(o *step) bool { return !o.processEnded && o.survey.returned.IsZero() })
+	n.mu.Unlock()
+	for _, outage := range silent {
+		if _, err := n.target.Cluster.Command(asking, outage.node, "PING"); err == nil {
+			n.nodeBack(outage.node, time.Now())
+		}
 	}
 }
 
@@ -113,6 +130,10 @@ func (n *Nodes) OutageWarnings(measured, end time.Time) (warnings notice.List) {
 			phase = "after"
 		}
 		when := phase + " the measurement"
+		if outage.everyNode {
+			warnings.Add(nodeOutage.Newf("all nodes fell silent together %s, which may be the network", when).About(phase))
+			continue
+		}
 		what := "the process of node " + n.target.Topology.Nodes[outage.node].Addr() + " ended " + when
 		if !outage.processEnded && outage.survey.successor != "" {
 			what = "node " + n.target.Topology.Nodes[outage.node].Addr() + " failed over " + when

@@ -165,3 +165,60 @@ func TestWindowBeginsWithTheOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestNoNodeIsSingledOutIfAllFallSilent(t *testing.T) {
+	const ms = int64(time.Millisecond)
+	for name, c := range map[string]struct {
+		failing int // nodes
+		survey  survey
+		want    string
+	}{
+		"the link drops":         {3, survey{unanswered: true}, "every node"},
+		"one node fails":         {1, survey{unanswered: true}, "127.0.0.1:7000"},
+		"the others answer":      {3, survey{}, "127.0.0.1:7000"},
+		"the others suspect one": {3, survey{unanswered: true, suspected: time.Now()}, "127.0.0.1:7000"},
+	} {
+		r, rec := measuring(t)
+		r.witness = outage.NewWitness(r.target.Topology, 1, r.requestsFail)
+		for i := range 1000 {
+			q := request.Request{Due: int64(i+1) * 10 * ms, Slot: slot.Slot(i % 3 * 6000)}
+			q.Written = q.Due
+			q.Done = q.Due + 1000
+			if i >= 200 && i%3 < c.failing {
+				q.Status = request.TimedOut
+			}
+			r.witness.Record(0, &q)
+		}
+		r.nodes.nodeAway(0, rec.Measured.Add(2*time.Second), false)
+		r.nodes.outages[0].survey = c.survey
+		got, _ := r.Outcomes(measured(r), addrsOf(rec), false)
+		warning := r.nodes.OutageWarnings(rec.Measured, rec.Measured)[0].Text
+		if got.Events[0].Target != c.want || strings.Contains(warning, ":7000") != strings.Contains(c.want, ":7000") {
+			t.Errorf("%s: got %q and %q, want %s", name, got.Events[0].Target, warning, c.want)
+		}
+	}
+}
+
+// firstAnswers is a cluster in which only node 0 answers.
+type firstAnswers struct{ targets.Cluster }
+
+func (firstAnswers) Command(_ context.Context, node int, _ ...string) (string, error) {
+	if node > 0 {
+		return "", context.DeadlineExceeded
+	}
+	return "PONG", nil
+}
+
+func TestANodeMayReturnAfterTheLoad(t *testing.T) {
+	r, rec := measuring(t)
+	n := r.nodes
+	n.target.Cluster = firstAnswers{}
+	n.nodeAway(0, rec.Measured, false)
+	n.nodeAway(1, rec.Measured, false)
+	n.setRunner(nil)
+	n.AskAgain(t.Context())
+	got := n.OutageWarnings(rec.Measured, rec.Measured).Texts()
+	if n.IsDown(0) || !n.IsDown(1) || !strings.Contains(got[0], "answered again") || !strings.Contains(got[1], "not back") {
+		t.Errorf("got %q, want only node 0 back", got)
+	}
+}

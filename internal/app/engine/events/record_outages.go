@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/outage"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -32,9 +33,23 @@ func (f *filler) fillOutages(driverFailed bool) {
 			if !outage.survey.nameChanged.IsZero() {
 				outage.detail = "its name got the address of the promoted replica"
 			}
-			f.addEvent(outage, asFailover(f.newEvent(outage)))
+			f.addEvent(outage, asFailover(f.widened(outage, f.newEvent(outage))))
 		}
 	}
+}
+
+// widened gives an outage to all nodes if its own was only the first whose requests failed.
+func (f *filler) widened(s *step, event results.Event) results.Event {
+	singledOut := s.processEnded || !s.survey.unanswered || !s.survey.suspected.IsZero() || event.Successor != ""
+	loaded := lists.Where(f.clients, func(p outage.Part) bool { return p.Spacing > 0 })
+	if singledOut || len(event.Outage.Ranges) < max(2, len(loaded)) {
+		return event
+	}
+	s.everyNode = true
+	s.risked = slices.Collect(slot.In([]slot.Range{{Last: slot.Slot(f.target.Topology.Count() - 1)}}))
+	event.Target = timeline.EveryNode
+	event.Detail = "requests to all slots failed"
+	return event
 }
 
 // asFailover makes an outage that ended with a successor count like one of the run's own events.

@@ -38,6 +38,7 @@ type survey struct {
 	epoch                 int64         // the cluster's epoch in the first answer
 	asked                 time.Time     // time of the latest answer
 	margin                time.Duration // maximum error in the stages' timestamps
+	unanswered            bool          // no other server answered the first question
 }
 
 // take records the stages that an answer shows for the first time. They were
@@ -115,6 +116,8 @@ func (r *Runner) follow(ctx context.Context, away *step) {
 					}
 					away.survey.take(seen, time.Now())
 				})
+			} else if v.asked.IsZero() {
+				r.nodes.changeSurvey(func() { away.survey.unanswered = true })
 			}
 		}
 		if (v.successor != "" || served && time.Since(begun) > returnEvery) && time.Now().After(nextNode) {
