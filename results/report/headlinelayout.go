@@ -68,7 +68,7 @@ func (h *headline) section(width int, room squeeze) human.Section {
 	if h.hasRemarks() {
 		s.Table = s.Table.Texts(2).WithoutEmpty()
 	}
-	s.Notes = append(lists.Map(h.footnotes, (*footnote).line), h.changesLegend(texts)...)
+	s.Notes = slices.Concat(lists.Map(h.footnotes, (*footnote).line), h.oneClusterNotes(), h.changesLegend(texts))
 	return s
 }
 

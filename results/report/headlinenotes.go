@@ -193,3 +193,19 @@ func (h *headline) withoutNoise(rec *results.Record) *results.Record {
 	}
 	return &quiet
 }
+
+// oneClusterNotes names the systems whose different addresses led to the same cluster.
+func (h *headline) oneClusterNotes() (notes []human.Line) {
+	nodes := func(c *column) string {
+		all := lists.Map(c.first().Nodes, func(n results.Node) string { return n.ID + n.Addr })
+		return strings.Join(slices.Sorted(slices.Values(all)), " ")
+	}
+	existing := lists.Where(h.columns, func(c *column) bool { return !c.first().Target.Launched && c.first().NodesAtStart() > 1 })
+	for _, same := range lists.GroupBy(existing, nodes) {
+		addrs := lists.Map(same, func(c *column) string { return strings.TrimPrefix(c.first().Config.Target, "redis://") })
+		if addrs = slices.Compact(slices.Sorted(slices.Values(addrs))); len(addrs) > 1 {
+			notes = append(notes, human.Line{Text: human.Enumerate(addrs, "and") + " are one cluster: each run loaded all of it.", Tone: human.Fair})
+		}
+	}
+	return notes
+}

@@ -144,3 +144,18 @@ func TestWhatAnOlderRecordLacksIsNoOtherLoad(t *testing.T) {
 		}
 	}
 }
+
+func TestAddressesOfOneCluster(t *testing.T) {
+	through := func(addr, id string) *results.Record {
+		rec := full()
+		rec.Target.Launched = false
+		rec.Config.Target = "redis://" + addr
+		rec.Nodes[0].ID = id
+		return rec
+	}
+	runs := []*results.Record{through("a:1", "x"), through("b:1", "y"), through("a:2", "x"), through("b:1", "y")}
+	got := strings.Join(headlineLines(runsHeadline(runs)), "\n")
+	if strings.Count(got, "one cluster") != 1 || !strings.Contains(got, "\na:1 and a:2 are one cluster") {
+		t.Errorf("got:\n%s", got)
+	}
+}
