@@ -91,6 +91,7 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 		claim.Sliced = true
 		polls := commandsPerSecond * float64(len(before)) * m.After.At.Sub(m.Before.At).Seconds() // also in the slices of others
 		claim.Commands = int64(float64(claim.Commands)/turns.CountedShare + polls)
+		claim.LoadCommands = int64(float64(claim.LoadCommands) / turns.CountedShare)
 	}
 	claim.Commands += m.causes.Commands()
 	reshaped := e.timeline.Len() > 0 || len(e.rec.Migrations) > 0
@@ -109,6 +110,7 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	sent := slices.Concat(e.traffic.traits().commands, e.traffic.opNames())
 	primaries := len(m.Before.Nodes)
 	claim.Candidates = counters.Candidates(m.calls.nodes, calls.nodes, sent, before[primaries:], after[min(primaries, len(after)):])
+	claim.WithKeys = counters.WithKeys(m.calls.nodes, calls.nodes)
 	unfinished := int64(len(e.locks.Keys())) // a renewal of each lock may await its reply
 	claim.LockCommands = admin.CommandsPerLockWrite * (calls.lockWrites - m.calls.lockWrites + unfinished)
 	return counters.Compare(claim, before, after)
@@ -161,7 +163,7 @@ func claimOf(rec *results.Record, sent []results.Operation, w *workloads.Workloa
 	}
 	for i, op := range w.Ops()[:min(len(sent), len(w.Ops()))] {
 		effects := w.Effects(i)
-		c.Commands += sent[i].Requests * int64(effects.Commands)
+		c.LoadCommands += sent[i].Requests * int64(effects.Commands)
 		c.Writes = c.Writes || (op.Write && sent[i].Requests > sent[i].Errors)
 		if op.Weight > 0 {
 			c.Open = c.Open || effects.Hidden
@@ -172,6 +174,7 @@ func claimOf(rec *results.Record, sent []results.Operation, w *workloads.Workloa
 			c.Expires = c.Expires || effects.Expires
 		}
 	}
+	c.Commands += c.LoadCommands
 	c.Open = c.Open || len(w.Receptions()) > 0
 	return c
 }

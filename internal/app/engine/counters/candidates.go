@@ -51,6 +51,19 @@ func Candidates(before, after []serverinfo.Info, sent []string, replicasBefore, 
 	return found
 }
 
+// WithKeys returns how many commands with keys the primaries ran between two readings, at least.
+func WithKeys(before, after []serverinfo.Info) (calls int64) {
+	for i := range min(len(before), len(after)) {
+		for field := range after[i] {
+			name, is := strings.CutPrefix(field, "cmdstat_")
+			if command := keyspec.Named(strings.ToUpper(name)); is && command != nil && command.HasKeys() {
+				calls += after[i].Subfields(field).Int("calls") - max(0, before[i].Subfields(field).Int("calls"))
+			}
+		}
+	}
+	return calls
+}
+
 // mayBeRequest reports whether a load may have sent a command, given its name in commandstats.
 func mayBeRequest(name string, sent []string) bool {
 	container, subcommand, _ := strings.Cut(name, "|")

@@ -41,3 +41,11 @@ func TestCandidates(t *testing.T) {
 		}
 	}
 }
+
+func TestWithKeys(t *testing.T) {
+	before := []serverinfo.Info{serverinfo.Parse("cmdstat_get:calls=10\r\n")}
+	after := []serverinfo.Info{serverinfo.Parse("cmdstat_get:calls=40\r\ncmdstat_set:calls=5\r\ncmdstat_info:calls=90\r\ncmdstat_unheard:calls=7\r\n")}
+	if got, unknown := WithKeys(before, after), WithKeys(nil, after); got != 35 || unknown != 0 {
+		t.Errorf("got %d, and %d without a first reading; want 35 and 0", got, unknown)
+	}
+}

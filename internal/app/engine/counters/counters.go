@@ -56,6 +56,9 @@ type Claim struct {
 	Candidates   *int64
 	LockCommands int64
 	Writes       bool // some of the requests write, so no replica has answered them
+	// WithKeys is the number of commands with keys on the servers, and LoadCommands the part of Commands
+	// that was in requests. They show an application that is smaller than the allowance for the rest.
+	WithKeys, LoadCommands int64
 }
 
 // Compare holds a claim against the statistics of the same servers before and
@@ -73,7 +76,7 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		out.Hits = growth(func(n targets.NodeStats) int64 { return n.Hits })
 		out.Misses = growth(func(n targets.NodeStats) int64 { return n.Misses })
 	}
-	alone := !c.Open && !c.Sliced && *out.Commands <= c.Commands
+	alone := !c.Open && !c.Sliced && *out.Commands <= c.Commands && c.WithKeys <= c.LoadCommands+c.LockCommands
 	// A stored value comes from some server, and a proxy may send reads to any replica.
 	answeredElsewhere := c.Hits > 0 || (!c.Writes && hasUnseenReplicas(after))
 	out.NoRequests = !answeredElsewhere && c.Candidates != nil && *c.Candidates <= c.LockCommands && exceeds(c.Succeeded, *c.Candidates, c.Succeeded)
@@ -187,7 +190,7 @@ func requests(c Claim, commands int64, none bool) results.Finding {
 	case exceeds(c.Succeeded, commands, c.Succeeded):
 		f.Outcome = results.Disagrees
 		f.Text = fmt.Sprintf("%s requests succeeded, but the servers counted only %s commands", human.Count(c.Succeeded), human.Count(commands))
-	case !c.Open && exceeds(commands, c.Commands, c.Commands):
+	case !c.Open && (exceeds(commands, c.Commands, c.Commands) || exceeds(c.WithKeys, c.LoadCommands+c.LockCommands, c.LoadCommands)):
 		f.Outcome = results.Others
 		f.Text = fmt.Sprintf("the servers counted %s commands for %s requests: other clients used them, or a proxy repeats requests",
 			human.Count(commands), human.Count(c.Succeeded))

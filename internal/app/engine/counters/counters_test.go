@@ -20,6 +20,8 @@ func TestCompare(t *testing.T) {
 		"undecided":        {func(c *Claim, _ *stats) { c.Misses, c.Undecided = 0, 300 }, ""},
 		"more misses":      {func(_ *Claim, s *stats) { s.Misses = 900 }, "hits disagrees"},
 		"another client":   {func(_ *Claim, s *stats) { s.Commands, s.Misses = 1700, 900 }, "requests others, hits others"},
+		"a small client":   {func(c *Claim, s *stats) { c.WithKeys, s.Commands, s.Hits = 1030, 1140, 730 }, "requests others, hits others"},
+		"the run's locks":  {func(c *Claim, _ *stats) { c.WithKeys, c.LockCommands = 1030, 30 }, ""},
 		"scripts":          {func(c *Claim, s *stats) { c.Open, s.Commands, s.Misses = true, 1700, 900 }, "hits others"},
 		"hits unknown":     {func(_ *Claim, s *stats) { s.Hits, s.Misses = -1, -1 }, ""},
 		"hits always zero": {func(_ *Claim, s *stats) { s.Hits, s.Misses = 0, 0 }, ""},
@@ -32,7 +34,7 @@ func TestCompare(t *testing.T) {
 		"evicted":          {func(_ *Claim, s *stats) { s.Keys, s.Evicted = 0, 500 }, ""},
 		"expired":          {func(_ *Claim, s *stats) { s.Keys, s.Expired = 0, 500 }, "expirations disagrees"},
 	} {
-		claim := Claim{Succeeded: 1000, Commands: 1050, Hits: 700, Misses: 300}
+		claim := Claim{Succeeded: 1000, Commands: 1050, LoadCommands: 1000, WithKeys: 1000, Hits: 700, Misses: 300}
 		after := stats{Addr: "a:1", Commands: 1110, Hits: 700, Misses: 300, Keys: 500, Accepted: 9}
 		c.change(&claim, &after)
 		out := Compare(claim, []stats{{Addr: "a:1", Commands: 100, Keys: 500, Accepted: 5}}, []stats{after})
