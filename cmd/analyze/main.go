@@ -223,7 +223,7 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 			line := cli.Redirect(p.commandLine, cmd, cli.Sibling(cmd, "keys"), nil)
 			return app.Usage(cli.Suggest(fault.Error(), "see the slot skew of each size", line))
 		}
-		return app.Usagef("%w (see %s --help)", fault, cmd.CommandPath())
+		return app.Usage(cli.SeeHelp(cmd, fault))
 	})
 	root.SuggestionsMinimumDistance = human.MaxTypos
 	cli.AddCommands(root, "Find a problem", newKeys(p), newMerge(p), newTop(p), newLatency(p), newTemplates(p))

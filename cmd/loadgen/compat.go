@@ -230,12 +230,12 @@ func (o *compatCommand) applyLine(f *pflag.FlagSet) (words []string, err error) 
 // is an option of another program. Otherwise it returns "".
 func foreignHint(cmd *cobra.Command, err error) string {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
-	if !ok || cmd.Flags().Lookup("pipeline") == nil {
+	if !ok || cmd.Flags().Lookup("pipeline") == nil || (unknown.GetSpecifiedName() == "csv" && !cmd.DisableFlagParsing) {
 		return ""
 	}
 	name := "--" + unknown.GetSpecifiedName()
-	if unknown.GetSpecifiedShortnames() != "" {
-		name = name[1:]
+	if letters := unknown.GetSpecifiedShortnames(); letters != "" {
+		name = "-" + letters
 	}
 	hint := compat.Hint(name)
 	if hint != "" && cmd.DisableFlagParsing {

@@ -55,7 +55,7 @@ func (p *program) flagError(cmd *cobra.Command, err error) error {
 		}
 		return cli.Suggest(fault.Error(), "get a row for each", append(line, "--vary", name+"="+list))
 	}
-	return fmt.Errorf("%w (see %s --help)", fault, cmd.CommandPath())
+	return cli.SeeHelp(cmd, fault)
 }
 
 // withFlagsInSystems returns the user's line of migrate with the flags of a run moved into each

@@ -113,9 +113,6 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 	d.Can.Failover = len(view.Replicas) > 0
 	if !d.Can.Failover {
 		d.Can.Cannot["failover"] = "the cluster has no replicas"
-		if c.Launched {
-			d.Can.Cannot["failover"] += " (launch it with --replicas 1)"
-		}
 	}
 	return d, nil
 }

@@ -26,7 +26,6 @@ var spellings = map[string]string{
 	"-t":                                    "--threads, or --command for a test",
 	"-x --run-count":                        "--runs",
 	"-k --reconnect-interval":               "--reconnect-every",
-	"--csv":                                 "--format csv, or --format redis-benchmark",
 	"--json-out-file":                       "--format memtier, or --format json",
 	"--command-ratio":                       "--command-weight",
 	"--rfr --read-preference":               "--read-from",

@@ -21,6 +21,7 @@ import (
 	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/goredis"
+	"slotbench/targets/products"
 	"slotbench/targets/receive"
 	"slotbench/targets/redis"
 	"slotbench/targets/wire"
@@ -35,6 +36,8 @@ func (s *Setup) checkDriver() error {
 	switch {
 	case !slices.Contains([]targets.ReadFrom{targets.ReadPrimary, targets.ReadReplica, targets.ReadAny}, from):
 		return app.Usagef("--read-from %q: want primary, replica or any", from)
+	case (from != targets.ReadPrimary || s.WaitReplicas > 0) && !s.System.Attached() && !products.Find(s.System.Target).Replicas:
+		return app.Usagef("--read-from and --wait-replicas need replicas, and %s has none", s.System.Redacted())
 	case from != targets.ReadPrimary && !s.System.Attached() && s.System.Replicas == 0:
 		return app.Usagef("--read-from %s: %s has no replicas; launch it with --replicas 1, or attach to a cluster that has some",
 			from, s.System.Redacted())

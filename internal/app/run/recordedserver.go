@@ -135,7 +135,7 @@ func (s *Setup) compareShape(ctx context.Context, cluster targets.Cluster) (noti
 		notices.Addf(shapeDiffers, "the traffic was recorded on %s, and the system has %d", human.Counted(recorded, "node"), len(t.Nodes))
 	}
 	if r := s.recording; r != nil && r.Nodes[0].Replicas > 0 && !s.System.Attached() && s.System.Replicas == 0 {
-		notices.Add(shapeDiffers.Newf("a recorded node had %s, and a local one has none, so writes cost less; --replicas adds them to a cluster",
+		notices.Add(shapeDiffers.Newf("a recorded node had %s, and a local one has none, so writes cost less",
 			human.Counted(r.Nodes[0].Replicas, "replica")).About("replicas"))
 	}
 	return notices

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/text/human"
@@ -27,7 +29,11 @@ var passwordFlags = []string{"a", "auth", "authenticate", "pass", "password"}
 // FlagError words an error of pflag for users.
 func FlagError(flags *pflag.FlagSet, err error) error {
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		if slices.Contains(passwordFlags, unknown.GetSpecifiedName()) && flags.Lookup("password-file") != nil {
+		name, _, _ := strings.Cut(cmp.Or(unknown.GetSpecifiedShortnames(), unknown.GetSpecifiedName()), "=")
+		if format := formatFor(flags, "."+name); format != "" {
+			return fmt.Errorf("unknown flag --%s: did you mean --format %s?", name, format)
+		}
+		if slices.Contains(passwordFlags, unknown.GetSpecifiedName()) && flags.Lookup(name) == nil && flags.Lookup("password-file") != nil {
 			return errors.New("no flag takes a password, since other users could see it: " +
 				"use --password-file, or REDISCLI_AUTH in the environment")
 		}
@@ -38,6 +44,9 @@ func FlagError(flags *pflag.FlagSet, err error) error {
 		return err
 	}
 	flag, cause := invalid.GetFlag(), invalid.Unwrap()
+	if name, _, _ := strings.Cut(flag.Shorthand+invalid.GetValue(), "="); flag.Shorthand != "" && flags.Lookup(name) != nil {
+		return fmt.Errorf("unknown flag -%s: did you mean --%[1]s?", name) // pflag reads -pipeline as -p ipeline
+	}
 	want, isPlain := wanted[flag.Value.Type()]
 	refused := isPlain && isOfParser(cause)
 	if flag.Value.Type() != "uint16" && (errors.Is(cause, strconv.ErrRange) || (refused && overflows(invalid.GetValue(), flag.Value.Type()))) {
@@ -59,4 +68,10 @@ func isOfParser(err error) bool {
 func overflows(value, flagType string) bool {
 	_, err := strconv.ParseInt(value, 0, 64)
 	return strings.Contains(flagType, "int") && errors.Is(err, strconv.ErrRange)
+}
+
+// SeeHelp adds the help that lists all flags of a command to an error about one.
+func SeeHelp(cmd *cobra.Command, fault error) error {
+	help := cmp.Or(cmd.Flags().Lookup("help-all"), &pflag.Flag{Name: "help"}) // cobra's own commands have one help
+	return fmt.Errorf("%w (see %s --%s)", fault, cmd.CommandPath(), help.Name)
 }

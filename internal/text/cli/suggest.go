@@ -80,21 +80,25 @@ func RefusedList(err error) (name, list string, ok bool) {
 
 // fileFormats holds the formats that the ending of a file's name stands for, the likeliest first.
 var fileFormats = map[string][]string{
-	".csv": {"csv-table", "csv"}, ".md": {"markdown"}, ".json": {"json"}, ".html": {"html"},
+	".csv": {"csv-table", "csv"}, ".md": {"markdown"}, ".markdown": {"markdown"}, ".json": {"json"}, ".html": {"html"},
 }
 
 // FileMeant returns the folder of --out and a format of the command, if the folder's name
 // shows that the user has expected a file of that format.
 func FileMeant(cmd *cobra.Command) (folder, format string, ok bool) {
-	out, formats := cmd.Flags().Lookup("out"), cmd.Flags().Lookup("format")
-	if out == nil || formats == nil {
-		return "", "", false
+	if out := cmd.Flags().Lookup("out"); out != nil {
+		folder = out.Value.String()
 	}
-	folder = out.Value.String()
-	for _, format := range fileFormats[strings.ToLower(filepath.Ext(folder))] {
-		if slices.Contains(Choices(formats), format) {
-			return folder, format, true
+	format = formatFor(cmd.Flags(), filepath.Ext(folder))
+	return folder, format, format != ""
+}
+
+// formatFor returns the choice of --format for the ending of a file's name, or "".
+func formatFor(flags *pflag.FlagSet, ending string) string {
+	for _, format := range fileFormats[strings.ToLower(ending)] {
+		if f := flags.Lookup("format"); f != nil && slices.Contains(Choices(f), format) {
+			return format
 		}
 	}
-	return "", "", false
+	return ""
 }

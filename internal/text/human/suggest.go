@@ -56,9 +56,6 @@ func editDistance(a, b string) int {
 	return row[len(b)]
 }
 
-// formatNames holds values of --format that other programs have as flags.
-var formatNames = []string{"json", "csv", "html", "markdown"}
-
 // ownWords holds flags that mean something of their own, and so are never a mistyped
 // other flag.
 var ownWords = []string{"slo", "gate", "out", "output"}
@@ -90,9 +87,6 @@ func SuggestFlag(flags *pflag.FlagSet, err error) error {
 			names = append(names, flag.Name)
 		}
 	})
-	if slices.Contains(formatNames, name) && slices.Contains(names, "format") {
-		return fmt.Errorf("unknown flag %s: did you mean --format %s?", typed, name)
-	}
 	meant := ClosestName(name, names)
 	isTypo := meant == name || !slices.Contains(ownWords, name) && (len(name) > shortName || isSlip(name, meant))
 	if meant == "" || len(name) < 2 || !isTypo {

@@ -24,7 +24,6 @@ func TestSuggestFlag(t *testing.T) {
 		"-duration=5s":   "unknown flag -duration: did you mean --duration?",
 		"--nonsense":     "unknown flag: --nonsense",
 		"-x":             "unknown shorthand flag: 'x' in -x",
-		"--json":         "unknown flag --json: did you mean --format json?",
 		"--slo":          "unknown flag: --slo",
 		"--out":          "unknown flag: --out",
 		"--coat":         "unknown flag: --coat",

@@ -69,7 +69,7 @@ func (e Exposure) Risk() string {
 	if e.hasAtomic {
 		return text + " --strategy atomic opens no slot."
 	}
-	return text + " To choose the slots, use --event 'at=50% migrate slots=FIRST-LAST'."
+	return text
 }
 
 func opens(m Migration) bool { return m.Strategy == targets.KeyByKey }

@@ -61,3 +61,11 @@ func TestOnlySlotsWithKeysCountAndEachGroupOnce(t *testing.T) {
 		t.Errorf("an empty slot: %v", said)
 	}
 }
+
+func TestRiskAdvisesNoEvent(t *testing.T) {
+	e := survey(t, targets.KeyByKey, true, 0)
+	e.hasAtomic = false
+	if risk := e.Risk(); !strings.HasSuffix(risk, "TRYAGAIN.") {
+		t.Errorf("got %q; in loadgen migrate, an event would move further slots", risk)
+	}
+}
