@@ -98,7 +98,8 @@ func (o *runCommand) registerReport(f *pflag.FlagSet) {
 // registerOutput adds the flags for the output and the seed. All commands that
 // measure have them.
 func (o *runCommand) registerOutput(f *pflag.FlagSet) {
-	pointerFlag(f, &o.options.Seed, (*pflag.FlagSet).Uint64Var, "seed", run.DefaultSeed, "random seed; the same seed gives the same keys, sizes and arrivals")
+	pointerFlag(f, &o.options.Seed, (*pflag.FlagSet).Uint64Var, "seed", run.DefaultSeed,
+		"random seed; the same seed gives the same keys, sizes and arrivals, except in a closed loop with inserts, sequential keys or per-client lines")
 	f.StringVar(&o.out, "out", "", "`folder` for the record; an older record there moves to its subfolder older-1, older-2, … (default: runs/TIME-NAME)")
 	f.StringVar(&o.format, "format", "", "")
 	offerFormats(f, report.AllFormats())
