@@ -50,6 +50,9 @@ func TestAnswerOnATerminal(t *testing.T) {
 			if err := run.Wait(); run.ProcessState.ExitCode() != c.code || strings.Count(string(shown), "(yes/no)") != 1 {
 				t.Errorf("got %v, want one question and exit code %d:\n%s", err, c.code, shown)
 			}
+			if text := strings.Join(strings.Fields(string(shown)), " "); strings.Count(text, "The run writes") != 1 || strings.Contains(text, "system: ") {
+				t.Errorf("want the run to be described once:\n%s", shown)
+			}
 			if keys := server.Value("KEYS", "*").Elems; (len(keys) > 1) != (c.code == exitOK) {
 				t.Errorf("the server had 1 key, and now has %d:\n%s", len(keys), shown)
 			}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +13,6 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
-	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
@@ -76,7 +74,7 @@ a slot did not return.`,
 			if p.dryRun {
 				return p.printOutline(cmd, e)
 			}
-			if human.IsTerminal(os.Stdin) && human.IsTerminal(p.stderr) {
+			if p.canAsk() {
 				e.Confirm = p.confirm
 			}
 			found, err := experiment.Run(cmd.Context(), p.runner, out, e)

@@ -62,6 +62,9 @@ func (t *progressPrinter) Remark(text string) {
 	}
 }
 
+// IsLog reports whether stderr is no terminal.
+func (t *progressPrinter) IsLog() bool { return !t.Terminal }
+
 // InSeries reports whether the current run is one of several.
 func (t *progressPrinter) InSeries() bool {
 	t.mu.Lock()

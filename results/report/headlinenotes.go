@@ -111,6 +111,10 @@ func (h *headline) screenGates(gates []gate.Result) human.Section {
 
 // screenNotices returns the warnings that say more than the table and its footnotes.
 func (h *headline) screenNotices(all notice.List) notice.List {
+	all = lists.Map(all, func(n notice.Notice) notice.Notice {
+		n.Text = strings.TrimSuffix(n.Text, tables.OpenSlotsEffect)
+		return n
+	})
 	return all.Serious().Where(func(n notice.Notice) bool {
 		return h.concerns(n) && h.markOf(func(c assess.Caveat) bool { return c.Code == n.Code }) == ""
 	})

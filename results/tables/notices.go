@@ -54,3 +54,6 @@ func ForScreen(all notice.List, rows int) notice.List {
 func Renewed(derived, stored notice.List) notice.List {
 	return notice.Merge(derived, stored.Where(func(n notice.Notice) bool { return !slices.ContainsFunc(derived, n.Same) }))
 }
+
+// OpenSlotsEffect ends the warning of open slots. A summary leaves it out, since the run has announced it.
+const OpenSlotsEffect = ": other clients' scripts and multi-key commands may have got TRYAGAIN, which the run's errors do not count"

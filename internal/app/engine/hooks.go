@@ -45,6 +45,8 @@ type Hooks struct {
 	// Tell, if not nil, is called with a message when the run does
 	// something other than sending its load.
 	Tell func(text string)
+	// Log, if not nil, is like Tell for a detail that only a log needs.
+	Log func(text string)
 	// CreateIntervals, if not nil, creates the results.IntervalsFile just before the measurement.
 	CreateIntervals func() (io.WriteCloser, error)
 	// Calibration, if not nil, returns the calibration that matches the

@@ -65,9 +65,6 @@ func (g *generated) preload(ctx context.Context) (err error) {
 		g.adoptPreload(g.Dataset)
 		return nil
 	}
-	if note := g.statement.PreloadNote(); note != "" {
-		g.Hooks.Tell(note)
-	}
 	if g.rec.Preload, err = g.writeKeys(ctx); g.rec.Preload == nil || err != nil || ctx.Err() != nil {
 		return err
 	}

@@ -60,7 +60,6 @@ func (e *engine) prepare(ctx context.Context, reshaping bool) (err error) {
 	if err := e.openDriver(); err != nil {
 		return err
 	}
-	e.show(e.statement.Exposure.Warnings()) // the record gets the measured time instead
 	if guard := e.statement.Writers; guard != nil {
 		e.warn(e.statement.WriterWarnings())
 		e.changes.GuardFailovers(ctx, guard, e.Hooks.Tell)
@@ -192,11 +191,6 @@ func (e *engine) beginRecord(target targetstate.Target) {
 // warn records warnings, and shows them at once.
 func (e *engine) warn(warnings notice.List) {
 	e.note(warnings)
-	e.show(warnings)
-}
-
-// show shows warnings without recording them.
-func (e *engine) show(warnings notice.List) {
 	if e.Hooks.Warn != nil {
 		for _, n := range warnings {
 			e.Hooks.Warn(n)

@@ -108,6 +108,9 @@ func newEngine(plan Plan) (*engine, error) {
 		return nil, app.Usage(err)
 	}
 	plan.Pending = cmp.Or(plan.Pending, &rollback.Pending{})
+	if plan.Hooks.Log == nil {
+		plan.Hooks.Log = func(string) {}
+	}
 	if plan.Hooks.Tell == nil {
 		plan.Hooks.Tell = func(string) {}
 	}

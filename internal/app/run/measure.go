@@ -40,24 +40,13 @@ func (s *Setup) Measure(ctx context.Context, undoFolder string) (record *results
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, cluster.Close(context.WithoutCancel(ctx))) }()
-	if s.System.Attached() && !s.runner.Progress.InSeries() {
-		s.announceLength(time.Since(began))
-	}
+	opening := time.Since(began)
+	s.Plan.Hooks.Admitted = func(statement *engine.Statement) { s.announce(statement, opening) }
 	record, err = engine.Run(ctx, s.Plan)
 	if record != nil && lists.ValueOr(record.EvictedKeys, 0) > 0 { // not every report has room for a run's warnings
 		s.runner.Progress.Note(fmt.Sprintf("%s evicted %s during the run", s.System.Redacted(), human.Counted(*record.EvictedKeys, "key")))
 	}
 	return record, err
-}
-
-// announceLength makes the run say how long it takes, as soon as it may begin.
-func (s *Setup) announceLength(opening time.Duration) {
-	s.Plan.Hooks.Admitted = func(statement *engine.Statement) {
-		statement.Opening = opening
-		if text := statement.Length().Sentence(); text != "" {
-			s.runner.Progress.Say("%s", text)
-		}
-	}
 }
 
 // DryRun opens the target, and returns what the run would do to it. It writes nothing.
@@ -121,7 +110,7 @@ func (s *Setup) openTarget(ctx context.Context, session bool) (targets.Cluster, 
 	if err := s.AwaitAgents(ctx, s.System.Redacted()); err != nil {
 		return nil, err
 	}
-	if !s.runner.Progress.InSeries() {
+	if s.runner.Progress.IsLog() && !s.runner.Progress.InSeries() {
 		s.runner.Progress.Say("system: %s", s.System.Redacted())
 	}
 	step := "starting the servers"
@@ -154,6 +143,9 @@ func (s *Setup) watch() (stop func() error, err error) {
 		s.Plan.Hooks.Watch = progress.Show
 	}
 	s.Plan.Hooks.Tell = func(text string) { progress.Say("%s", text) }
+	if progress.IsLog() {
+		s.Plan.Hooks.Log = s.SayOnce
+	}
 	s.Plan.Hooks.Warn = progress.Notify
 	if s.Metrics == "" {
 		return func() error { return nil }, nil

@@ -31,6 +31,7 @@ func (silent) Note(string)                     {}
 func (silent) Notify(notice.Notice)            {}
 func (silent) BeginRun(live.Series)            {}
 func (silent) Watch(func() live.Status) func() { return func() {} }
+func (silent) IsLog() bool                     { return false }
 func (silent) InSeries() bool                  { return false }
 func (silent) Show(engine.State)               {}
 func (silent) End()                            {}
@@ -159,7 +160,7 @@ func TestYesGivesTheConsentThatWasAsked(t *testing.T) {
 			addr, conn := usersServer(t)
 			o := with(append(c.options, short, target("redis://"+addr))...)
 			question, err := mustPrepare(t, o).Question(t.Context())
-			if err != nil || !slices.Equal(question.Flags, c.flags) || (question.Text == "") != (c.flags == nil) {
+			if err != nil || !slices.Equal(question.Flags, c.flags) || (question.Parts == nil) != (c.flags == nil) {
 				t.Fatalf("got %+v and %v, want a question for %q", question, err, c.flags)
 			}
 			agreed := mustPrepare(t, question.Agreed(o))

@@ -61,6 +61,7 @@ func (s *Setup) libraryCost(ctx context.Context, rate float64) (cost *results.Li
 	p.Hooks.Watch = nil
 	p.Hooks.Warn = nil
 	p.Hooks.Tell = nil
+	p.Hooks.Log = nil
 	p.Hooks.Calibration = nil
 	p.Hooks.LibraryCost = nil
 	p.Pending = &engine.PendingChanges{}

@@ -26,6 +26,8 @@ type Progress interface {
 	BeginRun(live.Series)
 	// InSeries reports whether BeginRun has been called.
 	InSeries() bool
+	// IsLog reports whether the messages go to a file or a pipe.
+	IsLog() bool
 	// Show shows the state of a run.
 	Show(engine.State)
 	// Watch shows any other step until end is called.
@@ -57,9 +59,10 @@ type Runner struct {
 	kept         *sync.Map               // a *preflight.Earlier for each target on which runs leave verbatim keys; parts share it
 	reservations *preflight.Reservations // of the runs at the same time; parts share it
 
-	recording atomic.Bool    // set once a run has begun, so that there is a record to write
-	parts     []*Runner      // one per system when several are interleaved
-	joined    *agents.Joined // the agents that send the loads; nil if this process sends them
+	asked, said sync.Map       // the systems that a question was about, and the keys of isNews
+	recording   atomic.Bool    // set once a run has begun, so that there is a record to write
+	parts       []*Runner      // one per system when several are interleaved
+	joined      *agents.Joined // the agents that send the loads; nil if this process sends them
 }
 
 // NewRunner returns a Runner. The caller must call Close.

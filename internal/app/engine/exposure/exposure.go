@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/results/tables"
 	"slotbench/targets"
 )
 
@@ -79,7 +80,7 @@ func (e Exposure) Warnings() notice.List {
 	if !e.longest.Notable() {
 		return nil
 	}
-	return notice.List{slotWillBeOpen.New(e.Risk())}
+	return notice.List{slotWillBeOpen.New(e.Risk()).About(fmt.Sprint(e.longest.Slot))}
 }
 
 // Outcome says for how long keys of others were in open slots, given all moves key by key.
@@ -103,7 +104,6 @@ func (e Exposure) Outcome(moved []targets.Moved) notice.List {
 		return nil
 	}
 	which := fmt.Sprintf("slot %d (%s)", longest.Slot, human.Counted(e.keys[longest.Slot], "key"))
-	return notice.List{othersKeysOpen.Newf("existing keys were in open slots for %s in all, and %s was open for %s at a time: "+
-		"other clients' scripts and multi-key commands may have got TRYAGAIN, which the run's errors do not count",
+	return notice.List{othersKeysOpen.Newf("existing keys were in open slots for %s in all, and %s was open for %s at a time"+tables.OpenSlotsEffect,
 		human.Seconds(total.Seconds()), which, human.Seconds(longest.Took.Seconds()))}
 }

@@ -102,8 +102,8 @@ func TestConsent(t *testing.T) {
 			}
 			needed := strings.Fields(c.want)
 			for _, flag := range needed {
-				if !strings.Contains(refusal.Error(), flag) || !strings.Contains(statement.Question(), flag) {
-					t.Errorf("the refusal or the question does not name %s:\n%v\n%s", flag, refusal, statement.Question())
+				if !strings.Contains(refusal.Error(), flag) {
+					t.Errorf("the refusal does not name %s:\n%v", flag, refusal)
 				}
 			}
 			// Each flag covers only its own part.

@@ -164,7 +164,7 @@ func TestNoMaxMemory(t *testing.T) {
 		if got := lacks(statement); got != want {
 			t.Errorf("%+v: the run lacks %q, want %q", m, got, want)
 		}
-		if question := statement.Question(); m == (memory{}) && !strings.Contains(question, "limit is unknown") {
+		if question := strings.Join(statement.Question(""), " "); m == (memory{}) && !strings.Contains(question, "limit is unknown") {
 			t.Errorf("the question hides that the limit is unknown: %s", question)
 		}
 	}

@@ -185,7 +185,7 @@ func RefusalOf(statements ...*Statement) error {
 
 func (s *Statement) refusalText() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "the run did not begin, and wrote nothing to %s. As planned, it %s", s.run.Target.Name, s.plan())
+	fmt.Fprintf(&text, "the run did not begin, and wrote nothing to %s. As planned, it %s", s.run.Target.Name, s.plan(s.PreloadNote()))
 	if risk := s.Exposure.Risk(); risk != "" {
 		text.WriteString(" " + risk)
 	}

@@ -41,35 +41,32 @@ func eventAction(text string, existing bool) string {
 	return "moves " + slots + " (with any keys of yours) for good"
 }
 
-// Question describes the run, and what it needs consent for.
-func (s *Statement) Question() string {
-	text := ""
-	if finding := s.others.Finding(); finding != "" {
-		text = fmt.Sprintf("%s %s. ", s.run.Target.Name, finding)
+// Question describes the run, and what it needs consent for. The first part is about the target, and
+// begins with busy, the warning of other clients. Parts may be empty.
+func (s *Statement) Question(busy string) []string {
+	if finding := s.others.Finding(); finding != "" && busy != "" {
+		busy += " It " + finding + "."
+	} else if finding != "" {
+		busy = s.run.Target.Name + " " + finding + "."
 	}
-	text += "The run " + s.plan()
+	preload, _, _ := strings.Cut(s.PreloadNote(), ";") // a dry run has the remedies
+	parts := []string{busy, "The run " + s.plan(preload), s.Exposure.Risk()}
 	for _, risk := range s.run.Risks {
-		text += " " + sentence("the event "+risk)
-	}
-	if risk := s.Exposure.Risk(); risk != "" {
-		text += " " + risk
+		parts = append(parts, sentence("the event "+risk))
 	}
 	for _, need := range s.Needs {
 		if need.Flag != AllowData {
-			text += " " + sentence(need.Reason)
+			parts = append(parts, sentence(need.Reason))
 		}
 	}
-	if flags, _ := s.Flags(); len(flags) > 0 {
-		text += " A script would need " + human.Enumerate(flags, "and") + "."
-	}
-	return text
+	return parts
 }
 
 // plan is Summary, followed by what the user should know before agreeing.
-func (s *Statement) plan() string {
+func (s *Statement) plan(preload string) string {
 	text := s.Summary() + "."
-	if note := s.PreloadNote(); note != "" {
-		text += " " + sentence(note)
+	if preload != "" {
+		text += " " + sentence(preload)
 	}
 	if unknown := s.Memory.unknownLimit(); unknown != "" && s.Writes {
 		text += " " + sentence(unknown)

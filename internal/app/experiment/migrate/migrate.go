@@ -134,7 +134,7 @@ func (e *Experiment) sides(ctx context.Context, runner *run.Runner) (all []side,
 		if err != nil { // its runs fail for the same reason, and keep their place in the table
 			strategies = []string{string(targets.KeyByKey)}
 		}
-		agreed, err := e.ask(ctx, runner, s, strategies[0])
+		agreed, err := e.ask(ctx, runner, s, strategies)
 		if err != nil {
 			return nil, err
 		}
@@ -227,8 +227,9 @@ func (e *Experiment) allRuns(ctx context.Context, runner *experiment.Runner, sid
 
 // ask asks the user once for all runs on a target, with the figures of the largest. It
 // returns the question to which the user has agreed.
-func (e *Experiment) ask(ctx context.Context, runner *run.Runner, s System, strategy string) (run.Question, error) {
-	options := e.options(s, strategy)
+func (e *Experiment) ask(ctx context.Context, runner *run.Runner, s System, strategies []string) (run.Question, error) {
+	riskiest := max(0, slices.Index(strategies, string(targets.KeyByKey)))
+	options := e.options(s, strategies[riskiest])
 	if e.Confirm == nil || !options.System.Attached() {
 		return run.Question{}, nil
 	}
@@ -238,11 +239,10 @@ func (e *Experiment) ask(ctx context.Context, runner *run.Runner, s System, stra
 		return run.Question{}, err
 	}
 	question, err := setup.Question(ctx)
-	if err != nil || question.Text == "" {
+	if err != nil || question.Parts == nil {
 		return question, err
 	}
-	return question, e.Confirm(ctx, fmt.Sprintf("%s Each run lasts until its slots have moved to another node, "+
-		"with the keys that they hold, and then moves them back.", question.Text))
+	return question, e.Confirm(ctx, run.Wording(question)+" Each run lasts until its slots have moved.")
 }
 
 // options returns the options of the runs on a system, without a workload.

@@ -27,6 +27,7 @@ func (silent) Note(string)                     {}
 func (silent) Notify(notice.Notice)            {}
 func (silent) BeginRun(live.Series)            {}
 func (silent) Watch(func() live.Status) func() { return func() {} }
+func (silent) IsLog() bool                     { return false }
 func (silent) InSeries() bool                  { return false }
 func (silent) Show(engine.State)               {}
 func (silent) End()                            {}

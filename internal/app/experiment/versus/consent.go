@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
@@ -22,7 +21,11 @@ func (s *series) checkSides(ctx context.Context) error {
 			return err
 		}
 		s.runner.ShareConnections(s.stated[side])
-		busy[side], err = s.setups[side].System.BusyWarning(ctx)
+		system := &s.setups[side].System
+		first := slices.IndexFunc(s.setups, func(other *run.Setup) bool { return other.System.Redacted() == system.Redacted() })
+		if busy[side] = busy[first]; first == side {
+			busy[side], err = system.BusyWarning(ctx)
+		}
 		return err
 	})
 	if err != nil {
@@ -48,7 +51,6 @@ func (s *series) obtainConsent(ctx context.Context, busy []string) (err error) {
 		return s.refusal(busy)
 	}
 	questions := make([]run.Question, len(s.Sides))
-	var paragraphs []string
 	for i, statement := range s.stated {
 		if statement == nil {
 			continue
@@ -56,15 +58,12 @@ func (s *series) obtainConsent(ctx context.Context, busy []string) (err error) {
 		if questions[i], err = s.setups[i].QuestionOf(busy[i], statement); err != nil {
 			return s.refusal(busy)
 		}
-		if text := questions[i].Text; text != "" && !slices.Contains(paragraphs, text) {
-			paragraphs = append(paragraphs, text)
-		}
 	}
-	if len(paragraphs) == 0 {
+	text := run.Wording(questions...)
+	if text == "" {
 		return nil
 	}
-	paragraphs = append(paragraphs, "Each system gets "+s.schedule()+".")
-	if err := s.Confirm(ctx, strings.Join(paragraphs, "\n")); err != nil {
+	if err := s.Confirm(ctx, text+"\nEach system gets "+s.schedule()+"."); err != nil {
 		return err
 	}
 	for i, c := range s.Sides {
@@ -78,7 +77,7 @@ func (s *series) obtainConsent(ctx context.Context, busy []string) (err error) {
 func (s *series) refusal(busy []string) error {
 	var statements []*engine.Statement
 	for i, statement := range s.stated {
-		if busy[i] != "" {
+		if busy[i] != "" && !slices.Contains(busy[:i], busy[i]) {
 			s.progress.Note(busy[i])
 		}
 		if statement != nil {

@@ -47,9 +47,7 @@ func (s *series) preload(ctx context.Context) error {
 		return nil
 	}
 	s.progress.BeginRun(live.Series{Count: "one preload for all runs"})
-	if note := s.stated[slowest].PreloadNote(); note != "" {
-		s.progress.Say("%s", note)
-	}
+	s.setups[slowest].SayOnce(s.stated[slowest].PreloadNote())
 	var sides sync.WaitGroup
 	for i := range s.Sides {
 		if !s.preloadsOnce(i) {
