@@ -49,7 +49,7 @@ func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) 
 		Name:   "comparison",
 		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName},
 		Document: func(view output.View) *human.Document {
-			o := Options{Width: view.Width, Height: view.Height, Path: path}
+			o := Options{Width: view.Width, Path: path}
 			h := comparisonHeadline(c)
 			switch view.Medium {
 			case human.InCSV:
@@ -105,11 +105,7 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 	doc.Origin.Subject = tables.Distinct(lists.Map(records, heads.Product))
 	doc.Commands = tables.Commands(records...)
 	doc.Notices = comparisonNotices(c).Where(h.concerns)
-	room := whole
-	if o.Height > 0 && len(h.rows) >= o.Height/2 { // conditions and footnotes may need the other half
-		room = withoutMinorRows
-	}
-	doc.Sections = []human.Section{h.section(o.Width, room), h.hints(), {ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: h.conclusions(c)}}
+	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: h.conclusions(c)}}
 	doc.Sections = append(doc.Sections, gate.Section(c.Gates))
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
 	if len(c.Against) == 0 {

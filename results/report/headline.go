@@ -40,6 +40,7 @@ type column struct {
 	records []*results.Record // none in a comparison that was read from JSON
 	figure  func(metric string) assess.Figure
 	counts  results.RunCounts
+	brief   bool             // it is the summary of one run
 	side    *compare.Summary // nil outside a comparison
 	against *compare.Pair    // nil for the baseline, and if the runs are too few for statistics
 	tested  *compare.Pair    // the same with the claims that only CSV has
@@ -57,7 +58,6 @@ type rowKind int
 
 const (
 	mainRow    rowKind = iota + 1 // throughput, p99, migration time or slot skew
-	minorRow                      // a low screen goes without it
 	verdictRow                    // it says that a system has no result
 	worseRow                      // it is only there because a system is worse in it
 )

@@ -27,7 +27,11 @@ var (
 
 // conditions returns the lines above the table.
 func (h *headline) conditions(room squeeze) []human.Line {
-	load := "Load: " + cmp.Or(h.sharedText(append(slices.Clone(workloadTraits), clientsAndPipeline, givenRateText)...), human.None)
+	traits := append(slices.Clone(workloadTraits), clientsAndPipeline, givenRateText)
+	if h.columns[0].brief {
+		traits = []trait{workloadTraits[0], mixText, keysText, aliveText, clientsAndPipeline}
+	}
+	load := "Load: " + cmp.Or(h.sharedText(traits...), human.None)
 	switch c := h.comparison; {
 	case c == nil:
 	case len(c.Sides) == 1:

@@ -42,7 +42,7 @@ const softBreak = "\t"
 func (h *headline) section(width int, room squeeze) human.Section {
 	s := human.Section{ID: tables.HeadlineID, Role: human.Answer, Layout: human.Large, Lead: h.conditions(room)}
 	rows := slices.DeleteFunc(slices.Clone(h.rows), func(r row) bool {
-		return (r.kind == minorRow && room >= withoutMinorRows) || (r.kind == worseRow && room >= withoutCommands && !h.concludesOn(r.metric))
+		return r.kind == worseRow && room >= withoutCommands && !h.concludesOn(r.metric)
 	})
 	texts := lists.Map(rows, printed)
 	grid := append([][]string{append([]string{""}, lists.Map(h.heads, title)...)}, gridOf(texts)...)
@@ -76,7 +76,7 @@ func (h *headline) section(width int, room squeeze) human.Section {
 const remarksRoom = 24
 
 // withRemarks returns the lines of the only system. If its remarks lack the room, long cells go on in further lines.
-func (h *headline) withRemarks(rows []row, width int) [][]string {
+func (h *headline) withRemarks(rows []row, width int) (lines [][]string) {
 	texts := lists.Map(rows, printed)
 	remarks := lists.Map(rows, func(r row) string { return h.columns[0].remark(r.metric) })
 	needed := 0
@@ -87,14 +87,21 @@ func (h *headline) withRemarks(rows []row, width int) [][]string {
 	for room := width; room >= leastRoom && needed > 0 && gridWidth(grid)+columnGap+needed > width; room-- {
 		grid = gridOf(narrowed(texts, room))
 	}
-	for j, line := range grid {
+	for _, line := range grid {
 		remark := ""
 		if line[0] != "" { // otherwise it continues a row
 			remark, remarks = remarks[0], remarks[1:]
 		}
-		grid[j] = append(line, remark)
+		parts := []string{strings.ReplaceAll(remark, softBreak, " ")}
+		if h.columns[0].brief && remark != "" { // a clause that lacks the room gets a line of its own
+			parts = broken(strings.ReplaceAll(remark, "; ", ";"+softBreak), max(remarksRoom, width-gridWidth(grid)-columnGap-1))
+		}
+		for _, part := range parts {
+			lines = append(lines, append(line, strings.TrimSuffix(part, ";")))
+			line = []string{"", " "} // a space is empty without being unknown
+		}
 	}
-	return grid
+	return lines
 }
 
 // title returns a head without its method, which has a row.

@@ -191,11 +191,21 @@ func (h *headline) withoutNoise(rec *results.Record) *results.Record {
 			quiet.Verdict.Reasons = append(quiet.Verdict.Reasons, reason)
 		}
 	}
-	if d := rec.Diagnosis; d != nil && !frozeForLong(rec) {
-		quiet.Diagnosis = new(*d)
-		quiet.Diagnosis.Causes = slices.DeleteFunc(slices.Clone(d.Causes), func(c results.LatencyCause) bool { return c.Kind == results.CauseFrozen })
+	return withoutCauses(&quiet, func(c results.LatencyCause) bool { return c.Kind == results.CauseFrozen && !frozeForLong(rec) })
+}
+
+func withoutCauses(rec *results.Record, drop func(results.LatencyCause) bool) *results.Record {
+	rest := *rec
+	if d := rec.Diagnosis; d != nil {
+		rest.Diagnosis = new(*d)
+		rest.Diagnosis.Causes = slices.DeleteFunc(slices.Clone(d.Causes), drop)
 	}
-	return &quiet
+	return &rest
+}
+
+// isOwnMove reports whether a cause is the usual cost of the run's migration, which the table shows.
+func isOwnMove(c results.LatencyCause) bool {
+	return c.Client == results.OwnClient && c.Command == "MIGRATE" && c.LongestMillis <= longestWaitMillis
 }
 
 // oneClusterNotes names the systems whose different addresses led to the same cluster.

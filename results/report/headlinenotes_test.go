@@ -91,21 +91,21 @@ func TestSheetHasTheCellsOfTheTable(t *testing.T) {
 	}
 }
 
-func TestALowScreenKeepsTheCommandsBeforeRedirects(t *testing.T) {
+func TestALowScreenSaysWhereTheCommandsAre(t *testing.T) {
 	rec := changed(migrated, func(r *results.Record) {
 		r.Operations = slices.Repeat(full().Operations, 3)
 	})
 	var seen []string
 	for height := 40; height > 5; height-- {
 		text := summary(t, rec, Options{Height: height})
-		seen = append(seen, listed(lists.Map([]string{"redirects", " command ", "Each command: --details"}, func(part string) string {
+		seen = append(seen, listed(lists.Map([]string{" command ", "Each command: --details"}, func(part string) string {
 			if strings.Contains(text, part) {
 				return strings.TrimSpace(part)
 			}
 			return ""
 		}), ", "))
 	}
-	if got, want := slices.Compact(seen), []string{"redirects, command", "command", "Each command: --details"}; !slices.Equal(got, want) {
+	if got, want := slices.Compact(seen), []string{"command", "Each command: --details"}; !slices.Equal(got, want) {
 		t.Errorf("on ever lower screens: got %q, want %q", got, want)
 	}
 }

@@ -32,7 +32,7 @@ func (c *column) remark(metric string) string {
 	case metric == "lost-writes" && outage != nil && c.figure(metric).Kind != assess.AtLeast:
 		return writesText(outage)
 	case metric == "capacity":
-		return clauses(c.limitText(metric, rec.Probe.LimitedBy), spreadText(rec.Probe))
+		return clauses(c.limitText(metric, rec.Probe.LimitedBy), c.spreadText())
 	case metric == "outside.throughput":
 		return clauses(c.remark("throughput"), "whole run: "+c.figure("throughput").String())
 	case metric == "throughput" && closedLoop(rec):
@@ -41,7 +41,7 @@ func (c *column) remark(metric string) string {
 		return "of a mean target rate of " + human.Ops(rec.Pacing.OfferedPerSec)
 	case metric == "throughput" && hasTargetRate(rec):
 		return "of a target rate of " + human.Ops(rec.Config.RatePerSec)
-	case metric == "outside.p99":
+	case metric == "outside.p99" && !c.brief:
 		return "whole run: p99 " + c.figure("p99").String() + ", " + c.tailText()
 	case metric == "p50", metric == "outside.p50":
 		return c.latencyLoadText()
@@ -54,7 +54,7 @@ func (c *column) remark(metric string) string {
 	case metric == "during.p99":
 		return beforeText(rec, c.figure(metric).Value)
 	case metric == "skew":
-		return skewRemark(rec, c.skewChanged())
+		return skewRemark(rec, c.skewChanged(), c.brief)
 	case metric == "hits":
 		return hitsSentence(rec)
 	}
@@ -88,8 +88,9 @@ func (c *column) limitText(metric, limit string) string {
 }
 
 // spreadText says how far the probe of another run may differ, if that is known.
-func spreadText(p *results.Phase) string {
-	if p.HighPerSec == 0 {
+func (c *column) spreadText() string {
+	p := c.first().Probe
+	if c.brief || p.HighPerSec == 0 {
 		return ""
 	}
 	digits := peakDigits(p)
@@ -147,7 +148,7 @@ func (c *column) migrationText() string {
 		text += " moved by somebody else"
 	}
 	if rec.Migrations[0].Strategy != "" {
-		text += ", " + tables.Method(rec)
+		text += "," + softBreak + tables.Method(rec)
 	}
 	text = clauses(text, c.medianText())
 	if margin := observedMargin(rec); margin > coarseShare*c.figure("migration").Value {

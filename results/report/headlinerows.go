@@ -34,7 +34,7 @@ func (h *headline) allRows() []row {
 	rows = append(rows, h.throughputRows()...)
 	rows = append(rows,
 		h.latencyRow("p50"), h.latencyRow("p99").as(mainRow), h.rateRow(),
-		h.migrationRow(), medianOf, method, h.counts("  moved", movedCell), h.figures("migration.rate").indented(), h.redirectsRow(),
+		h.migrationRow(), medianOf, method, h.counts("  moved", movedCell), h.figuresIf("migration.rate", isDetailed).indented(), h.redirectsRow(),
 		h.figuresIf("pause", func(c *column) bool { return !h.isOneRun() && hasMigration(c) }).indented(),
 		h.figuresIf("during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }),
 		h.duringRow(), h.skewRow(), h.figures("skew.threads"))
@@ -150,6 +150,8 @@ func hasOwnRate(c *column) bool { return !assess.RateIsChosen(c.first()) }
 func isSlowedByMigration(c *column) bool {
 	return hasOwnRate(c) && slices.ContainsFunc(c.records, assess.MigrationSetsThroughput)
 }
+
+func isDetailed(c *column) bool { return !c.brief }
 
 func hasMigration(c *column) bool { return slices.ContainsFunc(c.records, migrates) }
 
@@ -301,11 +303,8 @@ func movedCell(c *column) (moved cell) {
 
 // redirectsRow returns the redirects of one move. The only system has their kinds as a remark.
 func (h *headline) redirectsRow() row {
-	r := h.figures("redirects").indented()
+	r := h.figuresIf("redirects", isDetailed).indented()
 	if h.hasRemarks() {
-		if len(r.cells[0].marks) == 0 { // a footnote needs its row
-			r.kind = minorRow
-		}
 		return r
 	}
 	for i, c := range h.columns {

@@ -45,14 +45,14 @@ func withOwnership(rec *results.Record, chance string) string {
 }
 
 // skewRemark returns what stands next to the slot skew in the table of one run.
-func skewRemark(rec *results.Record, changed bool) string {
+func skewRemark(rec *results.Record, changed, brief bool) string {
 	what, chance := "busiest node / mean", ""
 	if skewIsNotTheUsers(rec) {
 		what = "of the generated load"
-	} else if rec.Replay == nil {
+	} else if rec.Replay == nil && !brief {
 		what += " of the generated load"
 	}
-	if changed {
+	if changed && !brief {
 		what += ", before → after"
 	}
 	if high := rec.Skew.Ops.BandHigh; high > 0 {

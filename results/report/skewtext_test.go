@@ -30,7 +30,7 @@ func TestUnequalSlotsAreNoChance(t *testing.T) {
 	} {
 		rec := skewedRun(6, results.NodeSkew{Nodes: 2, MaxOverMean: 1.5, BandHigh: bandHigh}, 9, 9, 9, 9, 9, 9, 9, 9)
 		rec.Target.Launched = true
-		if got := skewRemark(rec, false); got != want {
+		if got := skewRemark(rec, false, false); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		if got := skewText(rec) + slotsFindingOf(rec); strings.Contains(got, "by chance") || !strings.HasSuffix(got, "it owns more slots.") {
@@ -45,7 +45,7 @@ func TestTheSkewOfAGeneratedLoadIsNotTheUsers(t *testing.T) {
 		rec.Skew.HottestTags = []results.HotTag{{Tag: "t", Ops: 80}}
 		rec.Replay = replay
 		generated := replay == nil
-		for _, text := range []string{skewRemark(rec, false), slotsFindingOf(rec)} {
+		for _, text := range []string{skewRemark(rec, false, false), slotsFindingOf(rec)} {
 			if strings.Contains(text, "generated load") != generated {
 				t.Errorf("generated %t: %s", generated, text)
 			}

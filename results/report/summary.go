@@ -40,7 +40,9 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		reasons = 1
 	}
 	h := runHeadline(rec)
-	quiet := h.withoutNoise(rec)
+	h.columns[0].brief = true
+	h = h.filled()
+	quiet := withoutCauses(h.withoutNoise(rec), isOwnMove)
 	imitation := imitationSection(rec)
 	imitation.Role = human.Detail
 	return writeScreen(w, h.screenNotices(listedNotices(rec)), o, func(room squeeze) *human.Document {
@@ -59,7 +61,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 			{Role: human.Detail, Notes: briefDiagnosis(quiet, o.Width)},
 			otherEventsSection(rec),
 			imitation,
-			h.hints(),
+			{Role: human.Detail, Notes: h.migrateHint()},
 		}}
 		for _, text := range slices.Concat(nextSteps(quiet, h.noiseMark() != ""), setupTexts(rec)) {
 			doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(text))})
@@ -75,7 +77,6 @@ type squeeze int
 const (
 	whole             squeeze = iota
 	withoutGaps               // empty lines
-	withoutMinorRows          // the redirects of the only system
 	withoutCommands           // a line says where they are; a comparison loses each worseRow that no conclusion names
 	withFewWarnings           // the gravest, and a count of the others
 	withoutConditions         // all but the load
@@ -201,7 +202,6 @@ func verdictAdvice(rec *results.Record, noiseIsNoted bool) string {
 		results.Unsteady:     "run again with a longer --warmup or --duration",
 		results.ClientBound:  "run again with a free CPU for the load generator, or with a lower " + rateFlag(rec),
 		results.ShortOffered: "run again with a lower " + rateFlag(rec) + ", or find the highest rate that the server sustains: loadgen capacity",
-		results.Valid:        "single runs differ by chance: repeat with --runs 10 before you compare",
 	}[status]
 }
 

@@ -223,3 +223,17 @@ func TestRecordWithoutAVerdict(t *testing.T) {
 		t.Errorf("got %v and\n%s", err, &out)
 	}
 }
+
+func TestTheDefaultSummaryIsShort(t *testing.T) {
+	rec := migrated()
+	rec.Diagnosis = &results.Diagnosis{Causes: []results.LatencyCause{ownMove}}
+	text := summary(t, rec, Options{Path: "runs/x/run.json", Page: "runs/x/report.html"})
+	if strings.Count(text, "\n") > 22 || strings.Count(text, "\nTo ") != 1 || !strings.Contains(text, "key by key") || strings.Contains(text, "MIGRATE") {
+		t.Errorf("want at most 22 lines, one hint, whole clauses, and no stall of its own:\n%s", text)
+	}
+}
+
+var ownMove = results.LatencyCause{
+	Kind: results.CauseCommand, Command: "MIGRATE", Label: "MIGRATE", Client: results.OwnClient, Stalls: 1, LongestMillis: 20, Share: 1,
+	Text: "1 stall while this run ran MIGRATE on {pause:*",
+}

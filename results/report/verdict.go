@@ -28,7 +28,7 @@ func (h *headline) verdictSection(reasons int) human.Section {
 	rec, unchecked := splitUnchecked(h.withoutNoise(h.columns[0].first()))
 	explained := reasons > 0 && len(rec.Verdict.Reasons) > 0
 	byNoise := h.noiseMark() != "" && isNoisy(rec.Verdict)
-	verdict := verdictLines(rec, !explained && !byNoise)
+	verdict := verdictLines(rec, !explained && !byNoise && (rec.Verdict.Status != results.Valid || isDetailed(h.columns[0])))
 	if byNoise {
 		verdict[0].Text += ", see " + h.noiseMark()
 	}
