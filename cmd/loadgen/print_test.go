@@ -21,7 +21,7 @@ func TestPrint(t *testing.T) {
 		t.Fatal(err)
 	}
 	const detail = "\nLoad generator\n"
-	page := "Report: " + filepath.Join(out, report.FileHTML) + " (data: run.json)"
+	page := "Report: " + filepath.Join(out, report.FileHTML)
 	for _, c := range []struct {
 		args       string
 		want, lack string

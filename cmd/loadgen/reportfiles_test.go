@@ -25,7 +25,7 @@ func TestReportFilesThatCannotBeWritten(t *testing.T) {
 	}
 	text := p.stdout.String()
 	unwrapped := strings.Join(strings.Fields(text), " ") // where a line breaks depends on the length of TMPDIR
-	if !strings.Contains(unwrapped, " Record: "+filepath.Join(out, "run.json")) || strings.Contains(text, report.FileHTML) {
+	if !strings.Contains(unwrapped, " Details: loadgen report "+out) || strings.Contains(text, report.FileHTML) {
 		t.Errorf("the summary must name the record, and not the missing page:\n%s", text)
 	}
 	for _, name := range []string{"run.json", "report.md"} {

@@ -300,9 +300,7 @@ func (o *runCommand) print(record *results.Record, path string) error {
 		return writeReport(o.stdout, o.format, record, path)
 	}
 	options := o.screenOptions(path)
-	if page := filepath.Join(filepath.Dir(path), report.FileHTML); path != "" && rundir.IsFile(page) {
-		options.Page = page
-	}
+	options.Page = rundir.Page(filepath.Dir(path), report.FileHTML)
 	if o.details || o.format == output.Table {
 		return report.Table(o.stdout, record, options)
 	}

@@ -141,9 +141,6 @@ func (o *runCommand) runComparison(cmd *cobra.Command, e *versus.Experiment) err
 	if c := found.Comparison; c != nil {
 		compared = errors.Join(compared, o.printComparison(found, format), o.enforceCompared(o.program, format, c.Gates))
 	}
-	if found.Longer != "" {
-		o.progress.Say("loadgen: %s", found.Longer)
-	}
 	o.printLeftBehind()
 	if stopped != nil {
 		return stopped
@@ -158,11 +155,7 @@ func (o *runCommand) runComparison(cmd *cobra.Command, e *versus.Experiment) err
 // printComparison prints the summary of a comparison, or the report that the user asked for.
 func (o *runCommand) printComparison(found *versus.Report, format string) error {
 	if o.format == "" && !o.details {
-		options := o.screenOptions("")
-		if options.Height > 0 && found.Longer != "" { // that message follows on the same screen
-			options.Height = max(1, options.Height-len(human.Wrap("loadgen: "+found.Longer, options.Width)))
-		}
-		return found.WriteSummary(o.stdout, options)
+		return found.WriteSummary(o.stdout, o.screenOptions(""))
 	}
 	return o.write(found, format)
 }

@@ -6,8 +6,8 @@ import (
 
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
-	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // ComparisonSummary writes what a person needs right after a comparison, on one
@@ -21,12 +21,12 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	c = h.named()
 	among := amongSection(c)
 	among.Role = human.Detail
-	details := "Details: --format table"
+	closing := human.Say("Details: --format table")
 	if o.Path != "" {
-		details = "Details: loadgen report " + shell.Path(o.Path)
+		closing = tables.Closing(o.Path, o.Page)
 	}
 	return writeScreen(w, h.screenNotices(comparisonNotices(c)), o, func(room squeeze) *human.Document {
 		answer := []human.Section{h.section(o.Width, room), h.hints(), {Gap: true, Notes: h.conclusions(c)}, gate.Section(c.Gates)}
-		return &human.Document{Sections: slices.Concat(answer, departuresOfSides(c, true), []human.Section{among, {Notes: human.Say(details)}})}
+		return &human.Document{Sections: slices.Concat(answer, departuresOfSides(c, true), []human.Section{among}), Closing: closing}
 	})
 }

@@ -91,22 +91,12 @@ func TestSheetHasTheCellsOfTheTable(t *testing.T) {
 	}
 }
 
-func TestALowScreenSaysWhereTheCommandsAre(t *testing.T) {
-	rec := changed(migrated, func(r *results.Record) {
-		r.Operations = slices.Repeat(full().Operations, 3)
-	})
-	var seen []string
-	for height := 40; height > 5; height-- {
-		text := summary(t, rec, Options{Height: height})
-		seen = append(seen, listed(lists.Map([]string{" command ", "Each command: --details"}, func(part string) string {
-			if strings.Contains(text, part) {
-				return strings.TrimSpace(part)
-			}
-			return ""
-		}), ", "))
-	}
-	if got, want := slices.Compact(seen), []string{"command", "Each command: --details"}; !slices.Equal(got, want) {
-		t.Errorf("on ever lower screens: got %q, want %q", got, want)
+func TestASummaryEndsWithItsFolderOnEveryScreen(t *testing.T) {
+	for height, commands := range map[int]bool{0: true, 40: true, 6: false} {
+		text := summary(t, saturated(), Options{Height: height, Path: "x/run.json", Page: "x/report.html"})
+		if !strings.HasSuffix(text, "each other\nDetails: loadgen report x\nReport: x/report.html\n") || strings.Contains(text, " command ") != commands {
+			t.Errorf("%d rows: want the warning, and then the folder; commands: %v\n%s", height, commands, text)
+		}
 	}
 }
 

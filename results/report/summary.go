@@ -10,7 +10,6 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
-	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/tables"
@@ -46,10 +45,9 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 	imitation := imitationSection(rec)
 	imitation.Role = human.Detail
 	return writeScreen(w, h.screenNotices(listedNotices(rec)), o, func(room squeeze) *human.Document {
-		commands, details := h.columns[0].commandsSection(), detailsLine(o, "Details")
-		if room >= withoutCommands && commands.Table != nil {
+		commands := h.columns[0].commandsSection()
+		if room >= withoutCommands {
 			commands = human.Section{}
-			details = append(detailsLine(o, "Each command, and details"), human.Line{Text: "Each command: --details"})[:1]
 		}
 		doc := &human.Document{Sections: []human.Section{
 			h.section(o.Width, room),
@@ -66,7 +64,9 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		for _, text := range slices.Concat(nextSteps(quiet, h.noiseMark() != ""), setupTexts(rec)) {
 			doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(text))})
 		}
-		doc.Sections = append(doc.Sections, human.Section{Notes: slices.Concat(details, pathLines(o))})
+		if o.Path != "" {
+			doc.Closing = tables.Closing(filepath.Dir(o.Path), o.Page)
+		}
 		return doc
 	})
 }
@@ -77,7 +77,7 @@ type squeeze int
 const (
 	whole             squeeze = iota
 	withoutGaps               // empty lines
-	withoutCommands           // a line says where they are; a comparison loses each worseRow that no conclusion names
+	withoutCommands           // the row of each; a comparison loses each worseRow that no conclusion names
 	withFewWarnings           // the gravest, and a count of the others
 	withoutConditions         // all but the load
 )
@@ -160,14 +160,6 @@ func nextSteps(rec *results.Record, noiseIsNoted bool) (steps []string) {
 		steps = append(steps, text)
 	}
 	return steps
-}
-
-// detailsLine returns the command that prints the whole report.
-func detailsLine(o Options, what string) []human.Line {
-	if o.Path == "" {
-		return nil
-	}
-	return human.Say(what + ": loadgen report " + shell.Path(filepath.Dir(o.Path)))
 }
 
 // verdictAdvice returns advice that fits the run's verdict.

@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
-	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/report"
 	"slotbench/results/tables"
@@ -59,18 +58,17 @@ func Finish(doc *human.Document, view output.View, dir string) *human.Document {
 	if view.Medium != human.OnTerminal || dir == "" {
 		return doc
 	}
-	doc.More = "Details: loadgen report " + shell.Path(dir)
+	doc.More = ""
 	doc.Notices = tables.ForScreen(doc.Notices, view.Height)
 	for i, s := range doc.Sections {
 		if len(s.Charts) > 0 || (s.Title != "" && len(s.Lead) == 0) {
 			doc.Sections[i].Role = human.Detail
 		}
 	}
-	paths := human.Section{Notes: []human.Line{human.Item("record: " + dir)}}
-	if page := filepath.Join(dir, report.FileHTML); rundir.IsFile(page) {
-		paths.Notes = append(paths.Notes, human.Item("page: "+page))
+	doc.Closing = tables.Closing(dir, rundir.Page(dir, report.FileHTML))
+	if view.Height == 0 { // no detail is left out
+		doc.Closing = doc.Closing[len(doc.Closing)-1:]
 	}
-	doc.Sections = append(doc.Sections, paths)
 	return doc
 }
 

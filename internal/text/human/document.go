@@ -30,6 +30,8 @@ type Document struct {
 	// More says where to find the details that a terminal had no room for, such as
 	// "More: --details". It is shown only if a section was left out.
 	More string
+	// Closing holds the last lines on a terminal, below the notices.
+	Closing []Line
 	// Commands holds the lines that repeat the result. Markdown and pages end with them.
 	Commands string
 	// Chapters are further documents that follow the sections, such as one for each

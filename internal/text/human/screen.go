@@ -52,7 +52,7 @@ func lastDetail(sections []Section) int {
 	return -1
 }
 
-// text returns the title, the sections, and the line more.
+// text returns the title, the sections, the line more, and the closing lines.
 func (d *Document) text(style Style, sections []Section, more string) []byte {
 	p := &printer{Style: style}
 	if d.Title != "" {
@@ -62,5 +62,6 @@ func (d *Document) text(style Style, sections []Section, more string) []byte {
 	if more != "" {
 		p.line("", Clean(more), "")
 	}
+	p.sections(filled([]Section{{Notes: d.Closing}}, OnTerminal))
 	return p.out.Bytes()
 }

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -158,7 +156,6 @@ func (s *series) takeTurns(ctx context.Context) error {
 		if err == nil && made >= compare.MinRuns {
 			interim = interimChanges(c)
 			if made >= most || c.Decided(most) && c.GatesDecided(s.Gates) {
-				s.longer = longerTime(c, time.Since(began))
 				return nil
 			}
 		}
@@ -219,22 +216,6 @@ func (s *series) dropRuns() error {
 	s.partial = 0
 	s.hopeless = false
 	return s.order.write(s.runner.Folder)
-}
-
-// longerTime describes how small a difference a longer comparison could show.
-// It returns "" if the differences between all sides are already clear.
-func longerTime(c *compare.Comparison, took time.Duration) string {
-	for _, pair := range c.Against {
-		change := pair.Primary()
-		if change.Outcome != compare.NoneShown || change.Detectable == nil || *change.Detectable > 1 {
-			continue
-		}
-		const times = 4 // four times the duration halves the smallest difference that can be shown
-		return fmt.Sprintf("with --duration %s, the comparison could detect a difference as small as %.1f %% between %s and %s",
-			strings.TrimSuffix(max(time.Minute, (times*took).Round(time.Minute)).String(), "0s"),
-			100**change.Detectable/math.Sqrt(times), pair.Base, pair.Other)
-	}
-	return ""
 }
 
 // heading names the next repetition. made is the number of those that have ended since the time kept.

@@ -25,8 +25,7 @@ type Report struct {
 	Failed     error              // why the runs could not be compared, or the comparison not be kept
 
 	// These are known only to the experiment that made the runs.
-	Partial int    // number of runs that are partial or have errors
-	Longer  string // describes how small a difference a longer comparison could show, or ""
+	Partial int // number of runs that are partial or have errors
 }
 
 // Formats lists the formats of a comparison.
@@ -43,12 +42,13 @@ func (r *Report) Output() output.Report {
 // WriteSummary writes the answer and the main figures, which fit one screen.
 func (r *Report) WriteSummary(w io.Writer, o report.Options) error {
 	o.Path = r.Folder
+	o.Page = rundir.Page(r.Folder, r.Output().Name+".html")
 	return report.ComparisonSummary(w, r.Comparison, o)
 }
 
 // conclude compares the finished runs, and stores the result.
 func (s *series) conclude() *Report {
-	found := &Report{Sides: explainMissing(s.sides), Subjects: s.order.Subjects, Folder: s.runner.Folder, Partial: s.partial, Longer: s.longer}
+	found := &Report{Sides: explainMissing(s.sides), Subjects: s.order.Subjects, Folder: s.runner.Folder, Partial: s.partial}
 	if !s.hasRuns() {
 		return found
 	}

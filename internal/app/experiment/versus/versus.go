@@ -131,7 +131,6 @@ type series struct {
 	partial  int
 	hopeless bool            // a run has failed in a way that rules out any conclusion
 	stalls   []time.Duration // by side, the longest in runs that were dropped
-	longer   string          // describes how small a difference a longer comparison could show, or ""
 }
 
 // Measure implements experiment.Experiment. A system that fails gets no further runs, while the

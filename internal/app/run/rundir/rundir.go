@@ -141,6 +141,14 @@ func FileName(name string) string {
 	}, name)
 }
 
+// Page returns the path of a page in a folder, or "" if it was not written.
+func Page(dir, name string) string {
+	if path := filepath.Join(dir, name); IsFile(path) {
+		return path
+	}
+	return ""
+}
+
 // IsFile reports whether a path exists and is no folder.
 func IsFile(path string) bool {
 	info, err := os.Stat(path)
