@@ -48,7 +48,7 @@ func runDocument(rec *results.Record, o Options) *human.Document {
 		h.section(o.Width, whole),
 		h.hints(),
 		h.columns[0].commandsSection(),
-		h.verdictSection(maxReasons),
+		h.verdictSection(h.withoutNoise(rec), maxReasons),
 		departuresSection(rec, false),
 		gate.Section(rec.Gates),
 		human.Section{Notes: human.Say(setupTexts(rec)...)},

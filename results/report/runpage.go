@@ -49,7 +49,7 @@ func runPage(rec *results.Record, where string) *human.Document {
 		s.Pictures = slices.DeleteFunc(s.Pictures, onTimeline)
 		switch s.ID {
 		case sectionVerdict:
-			s = h.verdictSection(len(rec.Verdict.Reasons))
+			s = h.verdictSection(h.withoutNoise(rec), len(rec.Verdict.Reasons))
 			s.Notes = append(s.Notes, briefDiagnosis(h.withoutNoise(rec), pageColumns)...)
 			s.Pictures = timeline
 		case sectionCertificate, sectionClient:

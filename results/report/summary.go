@@ -53,7 +53,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 			h.section(o.Width, room),
 			outageSection(rec),
 			commands,
-			h.verdictSection(reasons),
+			h.verdictSection(quiet, reasons),
 			departuresSection(rec, true),
 			h.screenGates(rec.Gates),
 			{Role: human.Detail, Notes: briefDiagnosis(quiet, o.Width)},

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // runs holds the constructors of the synthetic records, by name.
@@ -236,4 +237,17 @@ func TestTheDefaultSummaryIsShort(t *testing.T) {
 var ownMove = results.LatencyCause{
 	Kind: results.CauseCommand, Command: "MIGRATE", Label: "MIGRATE", Client: results.OwnClient, Stalls: 1, LongestMillis: 20, Share: 1,
 	Text: "1 stall while this run ran MIGRATE on {pause:*",
+}
+
+func TestDetailsListTheReasonsOfANoisyRun(t *testing.T) {
+	rec := noisy()
+	rec.Verdict.Reasons = []string{"the reason"}
+	rec.Verdict.Codes = []string{string(assess.NoiseSigns[0])}
+	var out bytes.Buffer
+	if err := Table(&out, rec, Options{}); err != nil || !strings.Contains(out.String(), "the reason") {
+		t.Errorf("%v:\n%s", err, &out)
+	}
+	if text := summary(t, rec, Options{}); strings.Contains(text, "the reason") {
+		t.Errorf("the footnote is enough for a summary:\n%s", text)
+	}
 }

@@ -24,8 +24,8 @@ var verdictMeanings = map[string]string{
 
 // verdictSection returns the errors, and the verdict of a single run with its first reasons or else
 // with its meaning.
-func (h *headline) verdictSection(reasons int) human.Section {
-	rec, unchecked := splitUnchecked(h.withoutNoise(h.columns[0].first()))
+func (h *headline) verdictSection(rec *results.Record, reasons int) human.Section {
+	rec, unchecked := splitUnchecked(rec)
 	explained := reasons > 0 && len(rec.Verdict.Reasons) > 0
 	byNoise := h.noiseMark() != "" && isNoisy(rec.Verdict)
 	verdict := verdictLines(rec, !explained && !byNoise && (rec.Verdict.Status != results.Valid || isDetailed(h.columns[0])))
