@@ -32,6 +32,8 @@ func eventAction(text string, existing bool) string {
 	slots := human.Counted(e.Slots, "slot")
 	if e.AllSlots {
 		slots = "all slots of node " + e.From
+	} else if len(e.Ranges) == 1 && e.Ranges[0].First == e.Ranges[0].Last {
+		slots = "slot " + slot.Text(e.Ranges)
 	} else if len(e.Ranges) > 0 {
 		slots = "slots " + slot.Text(e.Ranges)
 	}
