@@ -128,6 +128,11 @@ func (h *headline) concerns(n notice.Notice) bool {
 	case tables.VerdictNoise.Code, tables.CPUStolen.Code:
 		return h.noiseMark() == ""
 	case tables.SlowRequests.Code:
+		causes := slices.Concat(lists.Map(h.records(), func(rec *results.Record) []results.LatencyCause { return rec.Diagnosis.TargetCauses() })...)
+		causes = lists.Where(causes, func(c results.LatencyCause) bool { return c.Kind+" "+c.Label == n.Subject })
+		if len(causes) > 0 && len(slices.DeleteFunc(causes, isOwnMove)) == 0 {
+			return false
+		}
 		return h.noiseMark() == "" || !strings.HasPrefix(n.Subject, results.CauseFrozen) || slices.ContainsFunc(h.records(), frozeForLong)
 	case tables.SystemFailed.Code:
 		return h.comparison.Side(n.Subject) != nil

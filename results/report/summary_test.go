@@ -8,6 +8,7 @@ import (
 
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/compare"
 )
 
 // runs holds the constructors of the synthetic records, by name.
@@ -249,5 +250,21 @@ func TestDetailsListTheReasonsOfANoisyRun(t *testing.T) {
 	}
 	if text := summary(t, rec, Options{}); strings.Contains(text, "the reason") {
 		t.Errorf("the footnote is enough for a summary:\n%s", text)
+	}
+}
+
+func TestAComparisonWarnsOfItsOwnMoveOnlyIfItStallsForLong(t *testing.T) {
+	for millis, want := range map[float64]bool{20: false, 2000: true} {
+		rec := migrated()
+		rec.Diagnosis = &results.Diagnosis{Causes: []results.LatencyCause{ownMove}}
+		rec.Diagnosis.Causes[0].LongestMillis = millis
+		c, err := compare.Compare([]compare.Side{{Name: "a", Runs: []compare.Run{{Record: rec}}}, {Name: "b", Runs: []compare.Run{{Record: migrated()}}}}, compare.Options{})
+		if err != nil || !strings.Contains(strings.Join(c.Notices.Texts(), " "), "MIGRATE") {
+			t.Fatalf("want the notice in JSON: %v", err)
+		}
+		var out bytes.Buffer
+		if err := ComparisonSummary(&out, c, Options{}); err != nil || strings.Contains(out.String(), "MIGRATE") != want {
+			t.Errorf("%v ms: %v\n%s", millis, err, &out)
+		}
 	}
 }
