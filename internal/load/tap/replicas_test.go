@@ -4,8 +4,12 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/await"
 	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/redis/slot"
+	"slotbench/internal/testkit"
 )
 
 func TestStreamIsKnownByItsAddress(t *testing.T) {
@@ -45,6 +49,26 @@ func TestOnlyClocksThatDifferAreShifted(t *testing.T) {
 		replica := &Log{FromMicros: from, asked: primary.asked, began: primary.began}
 		if got := replica.Source(nil, primary).ShiftMicros; got != want {
 			t.Errorf("a clock at %d is shifted by %d, want %d", from, got, want)
+		}
+	}
+}
+
+// A client that has sent READONLY may begin to read at any time. After a failover, the old
+// primary gets the writes from the replica, whose own log has them already.
+func TestWhichReplicasAreWatched(t *testing.T) {
+	addr := peer.Any.Start(t)
+	for info, want := range map[string]bool{"cmdstat_set:calls=1": false, "cmdstat_get:calls=1": true, "cmdstat_readonly:calls=1": true} {
+		r, primary := &Replica{info: serverinfo.Parse(info)}, new(Monitor)
+		r.Options.Addr = addr
+		r.Announced = addr
+		all := Replicas{List: []*Replica{r}}
+		all.Watch(await.Patiently(t.Context(), testkit.Timeout), &slot.Topology{Nodes: make([]slot.Node, 1)}, []*Monitor{primary}, MonitorOptions{})
+		all.Close()
+		if got := r.Monitor != nil; got != want || r.err != nil {
+			t.Errorf("with %s, the replica is watched: %t (%v)", info, got, r.err)
+		}
+		if got := primary.stream.has(&traffic.MonitorLine{Client: []byte(addr)}); got != want {
+			t.Errorf("with %s, the primary's log leaves out the replica's stream: %t", info, got)
 		}
 	}
 }
