@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/dfs"
+	"slotbench/internal/load/traffic"
 )
 
 // input is an open input, ready for the workers.
@@ -131,6 +132,11 @@ func open(p member, file *unpack.File, o *Options) (*input, error) {
 	in.headerLines = fenceLines + found.skipLines
 	if found.remark != "" {
 		in.note.Notices.Add(FormatGuessed.New(found.remark))
+	}
+	if found.format == Monitor {
+		if gathered := traffic.Gather(text, traffic.StampsOf(head)); gathered != text {
+			text, onDisk = gathered, nil
+		}
 	}
 	in.setUp(onDisk, skip+found.skipBytes, o)
 	if in.source != nil || in.data != nil {

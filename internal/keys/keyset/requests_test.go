@@ -117,3 +117,10 @@ func TestLogsAgainstBruteForce(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptsOfDragonflysThreadsCount(t *testing.T) {
+	log := asMonitor("c:1 EVAL text 0", "c:2 EVAL text 0", "c:3 GET c", "lua GET a", "lua GET b")
+	if s := readString(t, strings.NewReplacer(".0", ".1", " [", "6 [").Replace(log), Options{}); s.Ops != 3 {
+		t.Errorf("%d requests, want 3", s.Ops)
+	}
+}

@@ -49,6 +49,7 @@ func NewReader(in *bufio.Reader, o Options) (*Reader, error) {
 	if o.Format == Monitor || (o.Format == Auto && hasMonitorLine(head)) {
 		r.options.Format = Monitor
 		r.stamps = StampsOf(head)
+		r.in = Gather(r.in, r.stamps)
 		return r, nil
 	}
 	format, layout, header := detectRows(head, o.Bare)

@@ -25,7 +25,7 @@ type Source struct {
 func Merge(out *bufio.Writer, sources []Source) (err error) {
 	var logs []*mergingLog
 	for _, s := range sources {
-		l := &mergingLog{Source: s, lines: bufio.NewScanner(s.Log)}
+		l := &mergingLog{Source: s, lines: bufio.NewScanner(Gather(bufio.NewReader(s.Log), s.Stamps))}
 		l.lines.Buffer(nil, math.MaxInt)
 		l.advance()
 		logs = append(logs, l)
