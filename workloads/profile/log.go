@@ -35,6 +35,7 @@ type Log struct {
 	scripted int64 // the commands that scripts ran
 	batches  batches
 
+	clients      traffic.Transactions
 	transactions map[string]*transaction // by client
 	found        []keyspec.Key
 
@@ -95,7 +96,8 @@ func (l *Log) Add(c *traffic.Command, micros int64) {
 	args := l.plainPop(c.Args)
 	var verb string
 	l.found = l.found[:0]
-	if known := keyspec.Find(args); known != nil {
+	known := keyspec.Find(args)
+	if known != nil {
 		verb = known.Name
 		l.found, _ = known.Keys(l.found, args) // the grammar refuses what is malformed
 	} else {
@@ -111,10 +113,10 @@ func (l *Log) Add(c *traffic.Command, micros int64) {
 	}
 	open := l.transactions[string(c.Client)]
 	l.batches.add(c, micros, open != nil)
-	switch {
-	case verb == "MULTI":
+	switch completes := l.clients.Follow(c.Client, known); {
+	case open == nil && !completes:
 		l.transactions[string(c.Client)] = &transaction{}
-	case verb == "EXEC" || verb == "DISCARD":
+	case completes && (open != nil || verb == "EXEC" || verb == "DISCARD"): // the log may lack the MULTI
 		delete(l.transactions, string(c.Client))
 	case open != nil:
 		l.addStep(open, verb, args)
