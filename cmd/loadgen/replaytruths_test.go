@@ -71,3 +71,27 @@ func TestASplitDeletionIsNoLostKey(t *testing.T) {
 	log := steadyLog(t, append(slices.Repeat([]string{"set " + movedKey + " v"}, 398), "del a b c d e f g h "+movedKey, "get a")...)
 	simulate(t, plain, "run --quiet --nodes 3"+moveKey, "-w", log).exits(0)
 }
+
+func TestADurationBeyondTheRecordingIsNoticed(t *testing.T) {
+	for flags, want := range map[string]bool{"": false, "--duration 1s": false, "--duration 4s": false, "--duration 35s": true} {
+		rec := simulate(t, plain, "run --quiet "+flags, "-w", steadyLog(t, "get a")).exits(0).record()
+		if got := slices.Contains(rec.Notices.Codes(), "trace_shorter_than_duration"); got != want {
+			t.Errorf("with %q, the notices are %v", flags, rec.Notices)
+		}
+	}
+}
+
+func TestCapacityComparesItsTrialWithTheRecording(t *testing.T) {
+	dir := filepath.Dir(steadyLog(t, "set k v", "get k", "del k", "get k"))
+	for misses, differs := range map[int]bool{100: false, 10: true} {
+		manifest := fmt.Appendf(nil, `{"version": 1, "cluster": true, "nodes": [{"log": "log", "cost": {"requests": 400, "commands": 400, "bytes_out": -1, "hits": 100, "misses": %d}}]}`, misses)
+		if err := os.WriteFile(filepath.Join(dir, "recording.json"), manifest, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		const search = "capacity --searches 1 --resolution 0.5 --curve 0 --trial 1s --hold 4s --nodes 3 --slo p90<30ms --quiet --format json"
+		out := simulate(t, systems{sysA: {limit(300)}}.open, search, "-w", dir).exits(0).stdout.String()
+		if strings.Contains(out, "imitation_differs") != differs {
+			t.Errorf("with %d recorded misses: %s", misses, out[strings.LastIndex(out, `"notices"`):])
+		}
+	}
+}

@@ -92,7 +92,7 @@ func (l *Loop) copies(wanted float64, room Room, pace func(*Copies)) *Copies {
 	if clients > 0 && (l.stateful || room.Connections > 0) {
 		limit(connections/clients, fmt.Sprintf("more copies need more than %d connections (--connections)", connections))
 	}
-	if why := cmp.Or(room.NoKeys, l.whyNoKeys()); why != "" && l.options.Survey.Changes {
+	if why := cmp.Or(room.NoKeys, l.whyNoKeys()); why != "" && l.changes() {
 		limit(1, why)
 		c.repeats = true
 	}

@@ -32,11 +32,11 @@ func visit(t *testing.T, trace *Trace, each func(*request.Request)) {
 }
 
 func TestCopiesShareOnlyWhatTheyRead(t *testing.T) {
-	loop := loopOf(t, Options{}, false, dumpOf(0, 9, "r", "w"), logOf("0 a get r; 250000 a incr w; 500000 a get w; 750000 a publish c m"))
+	loop := loopOf(t, Options{}, false, dumpOf(0, 7200, "r", "w"), logOf("0 a get r; 250000 a incr w; 500000 a get w; 750000 a publish c m"))
 	trace := New(loop.AtRate(8, 0, time.Second, ampleRoom).Options())
 	for trace, want := range map[*Trace]string{
 		trace:               "0 GET r; 1 PUBLISH c~~1 m; 0 INCR w; 1 GET r; 0 GET w; 1 INCR w~~3; 0 PUBLISH c m; 1 GET w~~3",
-		trace.Restoration(): "0 RESTORE r 9000; 0 RESTORE w 9000; 0 RESTORE w~~3 9000",
+		trace.Restoration(): "0 RESTORE r 7200000; 0 RESTORE w 7200000; 0 RESTORE w~~3 7200000",
 		trace.Removal():     "0 DEL r; 0 DEL w; 0 DEL w~~3",
 	} {
 		if got := transcript(t, trace, false); got != want {
@@ -91,7 +91,7 @@ func TestCopiesFindTheirKeysAsRecorded(t *testing.T) {
 	}
 	for _, length := range []time.Duration{time.Second / 2, 10 * time.Second} {
 		copies, exists := loop.AtRate(100, 0, length, ampleRoom), map[string]bool{}
-		for _, trace := range []*Trace{copies.CatchUp(1), New(copies.Options()), New(copies.Options()).Removal()} {
+		for _, trace := range []*Trace{New(copies.Options()).CatchUp(), New(copies.Options()), New(copies.Options()).Removal()} {
 			for sent := range strings.SplitSeq(transcript(t, trace, false), "; ") {
 				words := strings.Fields(sent)[1:]
 				if words[0] != "DEL" && exists[words[1]] == (words[0] == "SETNX") {

@@ -285,7 +285,11 @@ func (d *dispatcher) flush() error {
 	if d.number > queuedRecords { // one machine's share may never fill the queue
 		t.becomeReady()
 	}
-	for t.queued.Load() > queuedRecords || t.queuedBytes.Load() > queuedBytes {
+	most := int64(queuedRecords)
+	if t.retimes() && (t.mode == restoring || t.mode == catchingUp) {
+		most = 2 * flushRecords // the time in the queue would add to their TTLs
+	}
+	for t.queued.Load() > most || t.queuedBytes.Load() > queuedBytes {
 		t.becomeReady()
 		select {
 		case <-t.room:

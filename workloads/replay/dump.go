@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/dfs"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/rdb"
@@ -36,6 +37,15 @@ func (o Options) Restored() int64 {
 		keys += o.copies.restored
 	}
 	return keys * int64(o.Amplify)
+}
+
+// Prepared returns about how many requests the Restoration and the CatchUp have.
+func (t *Trace) Prepared() int64 {
+	n := t.options.Restored()
+	if c := t.options.copies; c != nil {
+		n += int64(t.options.Amplify * lists.SumOf(c.missed, func(pipelines []int32) int { return len(pipelines) }))
+	}
+	return n
 }
 
 // dumpVisitor gets the content of RDB files.
@@ -130,14 +140,14 @@ func (d *dispatcher) readDumps(ctx context.Context) error {
 			}
 			payload = rdb.Older(rdb.AppendPayload(payload[:0], kind, version, value))
 			rdb.Widen(payload)
-			ttl = strconv.AppendInt(ttl[:0], ttlMillis, 10)
 		}
 		var copies []int32
 		if restores && o.copies != nil { // removeCopies has all of their keys
 			copies = o.copies.keys[databaseKey{e.DB, string(e.Key)}]
 		}
-		return d.eachName(e.DB, e.Key, append([]int32{0}, copies...), func(key []byte) {
+		return d.eachName(e.DB, e.Key, append([]int32{0}, copies...), func(key []byte, pass int32) {
 			if restores {
+				ttl = strconv.AppendInt(ttl[:0], d.trace.restoredTTL(e.Key, ttlMillis, pass), 10)
 				d.write(o.database(e.DB), wordRestore, key, ttl, payload, wordReplace)
 			} else {
 				d.removeKey(key, o.database(e.DB))
@@ -146,11 +156,26 @@ func (d *dispatcher) readDumps(ctx context.Context) error {
 	}})
 }
 
+// restoredTTL returns the TTL that a key of the RDB files gets for a pass.
+func (t *Trace) restoredTTL(key []byte, millis int64, pass int32) int64 {
+	switch c := t.options.copies; {
+	case millis == 0 || !t.retimes():
+		return millis
+	case c == nil:
+		return int64(t.startingTTL(float64(millis), 0))
+	case c.loop.written[string(key)] == nil: // all passes share it
+		return int64(t.lastingTTL(float64(millis)))
+	default:
+		round, number := int(pass)/c.Count, int(pass)%c.Count
+		return int64(t.startingTTL(float64(millis), int64(round)*c.loop.nanos-c.start(number)))
+	}
+}
+
 // removeCopies makes a DEL for each key that Copies have for themselves.
 func (d *dispatcher) removeCopies() error {
 	o := &d.trace.options
 	for recorded, copies := range o.copies.keys {
-		remove := func(key []byte) { d.write(o.database(recorded.db), wordDel, key) }
+		remove := func(key []byte, _ int32) { d.write(o.database(recorded.db), wordDel, key) }
 		if err := d.eachName(recorded.db, []byte(recorded.name), copies, remove); err != nil {
 			return err
 		}
@@ -159,7 +184,7 @@ func (d *dispatcher) removeCopies() error {
 }
 
 // eachName lets visit make a request for each name that a recorded key has in some Copies.
-func (d *dispatcher) eachName(db int, recorded []byte, copies []int32, visit func(key []byte)) error {
+func (d *dispatcher) eachName(db int, recorded []byte, copies []int32, visit func(key []byte, pass int32)) error {
 	o, r := &d.trace.options, &d.render
 	for _, looped := range copies {
 		for number := range o.Amplify {
@@ -167,7 +192,7 @@ func (d *dispatcher) eachName(db int, recorded []byte, copies []int32, visit fun
 			if looped > 0 {
 				r.key = o.copies.ownKey(r.key, 0, looped)
 			}
-			visit(r.key)
+			visit(r.key, looped)
 			if err := d.flushIfFull(); err != nil {
 				return err
 			}

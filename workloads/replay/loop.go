@@ -34,18 +34,21 @@ type Loop struct {
 	nanos     int64   // the length of a round
 
 	written  map[string]*writtenKey // by recorded name
+	expired  [][]byte               // those among them that change only by expiring
+	lastRead map[string]int64       // the time at which each key is last read
 	stateful bool                   // a connection blocks, subscribes or watches, so clients cannot share it
 }
 
-// writtenKey describes a key that the logs change.
+// writtenKey describes a key that the logs change, or read after it has expired.
 type writtenKey struct {
-	bytes    int64 // an estimate of its memory
-	restored bool  // an RDB file has it
+	bytes     int64 // an estimate of its memory
+	restored  bool  // an RDB file has it
+	ttlMillis int64 // there
 }
 
 // NewLoop reads the files, which must have a Survey.
 func NewLoop(ctx context.Context, o Options, cluster bool) (*Loop, error) {
-	l := &Loop{options: o, cluster: cluster, clients: o.Survey.Clients, written: map[string]*writtenKey{}}
+	l := &Loop{options: o, cluster: cluster, clients: o.Survey.Clients, written: map[string]*writtenKey{}, lastRead: map[string]int64{}}
 	var lines, size int64
 	err := o.walk(ctx, visitor{bad: func(*input, fault) error { return nil }, pipeline: func(p *pipeline) error {
 		if size > maxLoopBytes {
@@ -74,10 +77,15 @@ func NewLoop(ctx context.Context, o Options, cluster bool) (*Loop, error) {
 	if l.Whole && l.options.Limit == 0 {
 		l.nanos = max(l.nanos, o.RecordedNanos)
 	}
-	return l, o.walkDumps(ctx, dumpVisitor{key: func(_ *rdb.Skimmer, e *rdb.Entry, _ int64) error {
+	return l, o.walkDumps(ctx, dumpVisitor{key: func(_ *rdb.Skimmer, e *rdb.Entry, ttlMillis int64) error {
+		if ttlMillis > 0 && ttlMillis <= (l.lastRead[string(e.Key)]-o.Survey.FirstNanos)/1e6 && l.written[string(e.Key)] == nil {
+			l.written[string(e.Key)] = &writtenKey{}
+			l.expired = append(l.expired, bytes.Clone(e.Key))
+		}
 		if key := l.written[string(e.Key)]; key != nil {
 			key.bytes = max(key.bytes, int64(e.MemoryBytes))
 			key.restored = true
+			key.ttlMillis = ttlMillis
 		}
 		return nil
 	}})
@@ -106,10 +114,11 @@ func (l *Loop) addLine(line *line) {
 	l.stateful = l.stateful || line.blocks() || line.role == roleSubscribe || line.name == "WATCH"
 	size := lists.SumOf(line.args, func(arg []byte) int { return len(arg) })
 	for _, k := range line.keys {
+		name := string(line.args[k.Arg])
 		if !k.Effect.Has(keyspec.Writes) {
+			l.lastRead[name] = line.nanos
 			continue
 		}
-		name := string(line.args[k.Arg])
 		if l.written[name] == nil {
 			l.written[name] = &writtenKey{}
 		}
@@ -166,6 +175,9 @@ func (l *Loop) timeRequests(ctx context.Context, o Options) error {
 	l.Counts, _ = t.Counts() // each has returned the error
 	return err
 }
+
+// changes reports whether copies need keys or channels of their own.
+func (l *Loop) changes() bool { return l.options.Survey.Changes || len(l.written) > 0 }
 
 // PerSec returns the mean rate as recorded.
 func (l *Loop) PerSec() float64 { return float64(len(l.requests)) * 1e9 / float64(l.nanos) }

@@ -16,6 +16,7 @@ type Order struct {
 	Copies       int // 0: the logs are played once
 	CopiesNanos  int64
 	CopiesRepeat bool
+	Expired      [][]byte // as in a Loop; only the RDB files show them
 }
 
 // TraceFiles returns the files that hold more than RDB data.
@@ -44,6 +45,7 @@ func (t *Trace) Order(ctx context.Context, cluster bool) (order Order, err error
 		order.Copies = c.Count
 		order.CopiesNanos = c.nanos
 		order.CopiesRepeat = c.repeats
+		order.Expired = c.loop.expired
 	}
 	order.Options.Files, err = t.options.TraceFiles(ctx)
 	return order, err
@@ -69,6 +71,9 @@ func (r *Remote) Trace(ctx context.Context, order Order) (*Trace, error) {
 		loop, err := NewLoop(ctx, whole, order.Cluster)
 		if err != nil {
 			return nil, err
+		}
+		for _, key := range order.Expired {
+			loop.written[string(key)] = &writtenKey{}
 		}
 		r.loop = loop
 	}

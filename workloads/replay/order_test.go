@@ -11,8 +11,8 @@ import (
 // TestOrder checks that two machines with different numbers of threads, and without the RDB
 // file, together make the requests of one.
 func TestOrder(t *testing.T) {
-	log := logOf("0 a MULTI; 1 a LPUSH q job; 2 a EXEC; 30000 b BRPOP q 1; 60000 a GET k; 90000 b INCR n")
-	once := surveyed(t, Options{Recording: true}, dumpOf(0, 0, "k", "n"), log).Options()
+	log := logOf("0 a MULTI; 1 a LPUSH q job; 2 a EXEC; 30000 b BRPOP q 1; 60000 a GET k; 90000 b INCR n; 1100000 a GET k")
+	once := surveyed(t, Options{Recording: true}, dumpOf(0, 1, "k", "n"), log).Options()
 	loop, err := NewLoop(t.Context(), once, true)
 	if err != nil {
 		t.Fatal(err)

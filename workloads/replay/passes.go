@@ -1,9 +1,11 @@
 package replay
 
 import (
+	"bytes"
 	"slices"
 
 	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/rdb"
 )
 
 // A request must find its keys as it did in the recording. Otherwise reads miss, and RENAME
@@ -93,18 +95,16 @@ func (c *Copies) addKeys(l *line, pass int32) (bytes int64) {
 	return bytes
 }
 
-// CatchUp returns a trace with the writes that the copies have missed before their starts, or nil
-// if there are none. It follows their Restoration, at about the Unix time nowNanos.
-func (c *Copies) CatchUp(nowNanos int64) *Trace {
-	if !slices.ContainsFunc(c.missed, func(pipelines []int32) bool { return len(pipelines) > 0 }) {
+// CatchUp returns a trace with the writes that Copies have missed before their starts, or nil
+// if there are none. It follows their Restoration.
+func (t *Trace) CatchUp() *Trace {
+	if t.Prepared() == t.options.Restored() {
 		return nil
 	}
-	t := New(c.Options())
-	t.options.Speed = 0
-	t.options.Clients = 1 // which keeps the order
-	t.options.StartNanos = nowNanos
-	t.mode = catchingUp
-	return t
+	missed := t.Restoration()
+	missed.options.Clients = 1 // which keeps the order
+	missed.mode = catchingUp
+	return missed
 }
 
 // catchUp makes the requests of CatchUp.
@@ -117,10 +117,50 @@ func (p *player) catchUp() error {
 		p.looped = int32(number)
 		p.pass = p.looped
 		p.earlier = -c.start(number)
+		ends := map[databaseKey]float64{}
 		for _, n := range slices.Backward(missed) {
 			from = l.pipelines[n]
+			if err := p.deleteExpired(&from, ends); err != nil {
+				return err
+			}
 			if err := p.playAmplified(&from); err != nil {
 				return err
+			}
+		}
+	}
+	return nil
+}
+
+// deleteExpired deletes the keys of a pipeline that had expired by its time, since no time passes in a CatchUp.
+// ends holds the expiry of each key so far, in milliseconds after the first line, or 0.
+func (p *player) deleteExpired(from *pipeline, ends map[databaseKey]float64) error {
+	for _, l := range from.lines {
+		now, e := float64(l.nanos-p.first)/1e6, l.expiry()
+		has := func(word string) bool {
+			return slices.ContainsFunc(l.args, func(arg []byte) bool { return bytes.EqualFold(arg, []byte(word)) })
+		}
+		for _, k := range l.keys {
+			key := databaseKey{l.db, string(l.args[k.Arg])}
+			written := p.copies.loop.written[key.name]
+			if written == nil {
+				continue
+			}
+			if _, known := ends[key]; !known {
+				ends[key] = float64(written.ttlMillis)
+			}
+			if ends[key] > 0 && ends[key] < now {
+				ends[key] = 0
+				remove := func(name []byte, _ int32) { p.write(p.database(l.db), wordDel, name) }
+				if err := p.eachName(l.db, l.args[k.Arg], []int32{p.pass}, remove); err != nil {
+					return err
+				}
+			}
+			switch {
+			case ends[key] > 0 && (has("NX") || has("KEEPTTL")):
+			case e.arg > 0 && k.Kind != rdb.Hash: // not that of a field
+				ends[key] = now + e.ttlMillis(&l)
+			case k.Effect&(keyspec.Replaces|keyspec.Removes) != 0 || has("PERSIST"):
+				ends[key] = 0
 			}
 		}
 	}

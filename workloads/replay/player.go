@@ -221,7 +221,7 @@ func (p *player) within(l *line, s slot.Slot) bool {
 }
 
 func (p *player) renames(l *line) bool {
-	return p.Prefix != "" || p.copy > 0 || p.folds(l.db) || (p.pass > 0 && p.Survey.Changes)
+	return p.Prefix != "" || p.copy > 0 || p.folds(l.db) || (p.pass > 0 && p.copies.loop.changes())
 }
 
 func (p *player) key(db int, recorded []byte) []byte {

@@ -103,6 +103,8 @@ type Options struct {
 	ReadOnly   bool            // nothing is sent that changes anything
 	StartNanos int64           // the Unix time at which the replay begins; 0: times in arguments stay
 	UntilNanos int64           // the due time at which the reading ends; 0: none
+	// NowNanos returns the Unix time while the starting state is written; default: StartNanos.
+	NowNanos func() int64 `json:"-"`
 
 	copies *Copies // played instead of the logs; see Copies.Options
 }
@@ -166,6 +168,7 @@ const (
 // Trace reads a trace while a load sends its requests.
 type Trace struct {
 	options Options
+	speed   float64 // of the load, also in the traces that prepare it
 	cluster bool
 	mode    mode
 	index   int  // index of this machine, if several machines divide the streams
@@ -200,8 +203,11 @@ func New(o Options) *Trace {
 	o.Amplify = cmp.Or(o.Amplify, 1)
 	o.Format = cmp.Or(o.Format, Auto)
 	o.MaxBad = cmp.Or(o.MaxBad, DefaultMaxBad)
+	if o.NowNanos == nil {
+		o.NowNanos = func() int64 { return o.StartNanos }
+	}
 	return &Trace{
-		options: o, room: make(chan struct{}, 1),
+		options: o, speed: o.Speed, room: make(chan struct{}, 1),
 		counts: Counts{Format: o.Format, Skipped: map[string]int64{}}, byName: map[string]uint8{},
 	}
 }

@@ -116,7 +116,7 @@ func (s *Script) observe(l *line, calls []line, stray func(call *line, k keyspec
 		s.Shown = true
 		s.logged = true
 		readClock = readClock || call.name == "TIME"
-		if arg, _ := call.expiryTime(); arg > 0 && !readClock {
+		if call.expiry().absolute && !readClock {
 			s.Expires = true
 		}
 		for _, k := range call.keys {

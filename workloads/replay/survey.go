@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 
 	"slotbench/internal/base/notice"
@@ -30,6 +31,7 @@ type Survey struct {
 	Changes               bool  // some command writes, publishes or subscribes
 	Publishes             bool
 	HasTimes              bool  // some arguments may be readings of the clock
+	Expires               bool  // some TTL ends before the logs do
 	MakesIDs              bool  // the server chooses the IDs of stream entries
 	Databases             []int // ascending
 	BusiestDB             int
@@ -53,6 +55,8 @@ type surveyor struct {
 	clients   map[string]bool
 	databases map[int]int64 // number of commands with keys
 	used      [slot.DefaultCount]bool
+
+	soonestMillis float64 // from the first line to the first expiry
 }
 
 // NewSurvey reads all files. It returns nil for cache traces and for pipes.
@@ -60,7 +64,7 @@ func NewSurvey(ctx context.Context, o Options) (*Survey, error) {
 	if slices.ContainsFunc(o.Files, func(name string) bool { return !Rereadable(name) }) {
 		return nil, o.refuseDumps(ctx)
 	}
-	s := &surveyor{clients: map[string]bool{}, databases: map[int]int64{}, Survey: &Survey{
+	s := &surveyor{clients: map[string]bool{}, databases: map[int]int64{}, soonestMillis: math.Inf(1), Survey: &Survey{
 		Scripts: newScripts(&o), Libraries: slices.Clone(o.Libraries), SlotBytes: make([]uint64, slot.DefaultCount),
 		logs: new(o.logSet(ctx)), shapes: map[string]bool{}, Uses: map[keyspec.Use]bool{},
 	}}
@@ -80,6 +84,7 @@ func NewSurvey(ctx context.Context, o Options) (*Survey, error) {
 	if err := o.walkDumps(ctx, dumpVisitor{key: s.addKey, library: s.addLibrary}); err != nil {
 		return nil, err
 	}
+	s.Expires = s.soonestMillis*1e6 <= float64(s.LastNanos-s.FirstNanos)
 	s.Clients = len(s.clients)
 	s.Databases = slices.Sorted(maps.Keys(s.databases))
 	for _, db := range s.Databases {
@@ -144,10 +149,13 @@ func (s *surveyor) addLine(l *line) {
 	if l.role != roleScript {
 		s.Uses[l.command.Use(l.args)] = true
 	}
-	expiry, _ := l.expiryTime()
+	expiry := l.expiry()
+	if expiry.arg > 0 {
+		s.soonestMillis = min(s.soonestMillis, float64(l.nanos-s.FirstNanos)/1e6+expiry.ttlMillis(l))
+	}
 	s.Changes = s.Changes || l.changes()
 	s.Publishes = s.Publishes || l.role == rolePublish
-	s.HasTimes = s.HasTimes || expiry > 0 || l.namesEntries()
+	s.HasTimes = s.HasTimes || expiry.absolute || l.namesEntries()
 	s.MakesIDs = s.MakesIDs || (l.name == "XADD" && slices.ContainsFunc(l.args, func(arg []byte) bool { return string(arg) == "*" }))
 	s.addDatabase(l.db, len(l.keys))
 	if len(l.keys) > 0 {
@@ -163,7 +171,10 @@ func (s *surveyor) addStray(call *line, k keyspec.Key) {
 	}
 }
 
-func (s *surveyor) addKey(_ *rdb.Skimmer, e *rdb.Entry, _ int64) error {
+func (s *surveyor) addKey(_ *rdb.Skimmer, e *rdb.Entry, ttlMillis int64) error {
+	if ttlMillis > 0 {
+		s.soonestMillis = min(s.soonestMillis, float64(ttlMillis))
+	}
 	s.Keys++
 	if e.FieldsExpire() {
 		s.Uses[keyspec.Use{Name: "HEXPIRE"}] = true

@@ -121,6 +121,7 @@ func (g *generated) trial(ctx context.Context, warmup, _ time.Duration) (_ trial
 		load.Nanos = int64(warmup)
 		_, err = g.send(ctx, load, sinks.NewCounter(g.driver.Workers()))
 	}
+	g.beforeTrial = g.countForTrial(ctx)
 	return trialLoad{Load: g.load(first), end: func() {}}, err
 }
 

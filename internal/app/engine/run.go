@@ -22,6 +22,7 @@ import (
 	"slotbench/internal/base/host"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
+	"slotbench/internal/load/traffic"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/targets"
@@ -66,6 +67,8 @@ type engine struct {
 	dealtSet      int     // the set of all loads, if streamspec.Continues; 0: the next load begins one
 	preloadedRate float64 // the steadyRate of the last preload
 	usedStreams   int     // see newStreams
+
+	beforeTrial *traffic.Cost // see countForTrial
 
 	ledger       *consistency.Ledger
 	ledgerOrigin int64            // the start of the measurement in the ledger's time

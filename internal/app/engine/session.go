@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/base/background"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -32,6 +33,8 @@ type Session struct {
 	stop   func()     // stops reporting the run's state
 	done   func()     // stops checking the nodes' processes
 	gone   chan error // receives an error if a node's process has ended
+
+	differences notice.List // see Accept
 }
 
 // trialDrain is how long a load waits for its last answers. If they take
@@ -83,6 +86,7 @@ func (s *Session) Close(ctx context.Context) error {
 	for _, n := range s.e.rec.Notices.Serious() {
 		left = errors.Join(left, errors.New(n.Text))
 	}
+	s.e.note(s.differences)
 	return errors.Join(left, s.e.driver.Close())
 }
 
@@ -99,6 +103,7 @@ type Trial struct {
 	SpedUp       string // why they were too few for the recorded speed, or ""
 
 	tally request.Tally
+	share float64 // of its load, after the warm-up
 }
 
 // AwaitReplies makes later trials wait at least so long for their last replies.
@@ -172,6 +177,9 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	}
 	tally.End = max(0, tally.End-int64(load.warmup))
 	tally.DrainEnd = max(0, tally.DrainEnd-int64(load.warmup))
+	t.share = float64(length) / float64(load.Nanos)
+	tally.Waits = int64(t.share * float64(tally.Waits))
+	tally.WaitBytesIn = int64(t.share * float64(tally.WaitBytesIn))
 	t.Copies = load.copies
 	t.SpedUp = load.spedUp
 	t.Result = recorder.Result(tally, rate)

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
+	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
@@ -22,6 +23,8 @@ import (
 // run does not judge whether this phase is steady, since the trace determines
 // its load.
 const phaseTrace = "trace"
+
+var traceShort = notice.Define("trace_shorter_than_duration", notice.Warning)
 
 // sendTrace replays the trace as one phase.
 func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.Sink) (request.Tally, error) {
@@ -42,9 +45,14 @@ func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.S
 		return tally, err
 	}
 	t.Stop()
-	counts, _ := t.Counts()
+	counts, unread := t.Counts()
 	if !counts.Ended && r.shape.duration > 0 && tally.Aborted == "" && !t.Closed() {
 		tally.End = max(tally.End, int64(r.shape.duration)) // the duration ended the replay, and no requests were due shortly before its end
+	}
+	took := time.Duration(tally.End - tally.Origin)
+	if !r.UntilEvents && counts.Ended && unread == nil && tally.Aborted == "" && took < r.shape.duration*9/10 {
+		r.rec.Notify(traceShort.Newf("the measurement took %s, not the %s of --duration, because recorded traffic is sent only once: "+
+			"record for longer, or run a workload from analyze fit", human.Seconds(took.Seconds()), human.Seconds(r.shape.duration.Seconds())))
 	}
 	phase := m.recorder.EndPhase(tally, 0)
 	phase.Name, phase.Kind = "trace", phaseTrace
@@ -78,6 +86,14 @@ const (
 	agentsLead = time.Second
 )
 
+// lead returns the time from startTrace to such a start.
+func (r *replayed) lead() time.Duration {
+	if r.coordinator != nil {
+		return readerLead + agentsLead
+	}
+	return readerLead
+}
+
 // startTrace begins to read a trace, and returns its load, which must be sent at once. The caller
 // must stop the trace in any case.
 func (r *replayed) startTrace(ctx context.Context, o replay.Options) (*replay.Trace, request.Load, error) {
@@ -91,12 +107,9 @@ func (r *replayed) startTrace(ctx context.Context, o replay.Options) (*replay.Tr
 	// The reader writes times into commands, so it must know the start. The IDs of stream entries
 	// fit best if the replay lies whole milliseconds after the recording.
 	start, readFor := time.Now(), time.Duration(0)
-	if o.Survey != nil && o.Survey.HasTimes {
+	if (o.Survey != nil && o.Survey.HasTimes) || r.trace.NeedsStart() {
 		readFor = readerLead + time.Duration(o.Survey.FirstNanos-start.UnixNano())%time.Millisecond
-		start = start.Add(readFor)
-		if r.coordinator != nil {
-			start = start.Add(agentsLead)
-		}
+		start = start.Add(readFor - readerLead + r.lead())
 	}
 	o.StartNanos = start.UnixNano()
 	t := replay.New(o)

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/testkit"
@@ -138,4 +140,35 @@ func TestReplayNotesAnEmptyCache(t *testing.T) {
 			t.Errorf("fill %t: got checks %+v, want a note about the empty cache only without fill", fill, rec.Notices)
 		}
 	}
+}
+
+// The fake cluster takes far longer for the starting state than the first estimate.
+func TestATrialBeginsWhenItsTTLsExpectIt(t *testing.T) {
+	var log strings.Builder
+	for i := range 200 {
+		fmt.Fprintf(&log, "%d.%02d0000 [0 a:1] \"SET\" \"k\" \"v\" \"EX\" \"1\"\n", 1+i/100, i%100)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		plan, _ := tracePlan(t, log.String(), func(o *replay.Options) {
+			o.Speed = 1
+			o.Survey, _ = replay.NewSurvey(t.Context(), *o)
+		})
+		s, err := Open(t.Context(), *plan, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close(t.Context())
+		r := s.e.traffic.(*replayed)
+		if err := r.readLoop(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		load, end, err := r.startCopies(t.Context(), r.loop.AtRate(4000, 0, time.Second, replay.Room{Bytes: 1e9}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer end()
+		if late := load.Start.Sub(time.Unix(0, r.trace.Options().StartNanos)); late.Abs() > time.Millisecond || r.preparedIn < 2*readerLead {
+			t.Errorf("the load is %s late, after a preparation of %s", late, r.preparedIn)
+		}
+	})
 }

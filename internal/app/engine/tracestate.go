@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/staging"
 	"slotbench/internal/app/engine/streamspec"
+	"slotbench/internal/base/await"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/human"
@@ -24,14 +26,59 @@ import (
 
 var keysMissing = notice.Define("replay_keys_missing", notice.Warning)
 
-// preload loads the scripts of MONITOR logs, and restores their keys.
-func (r *replayed) preload(ctx context.Context) error {
-	o := r.trace.Options()
+// preload loads the scripts of MONITOR logs, and writes their starting state.
+func (r *replayed) preload(ctx context.Context) error { return r.preloadFor(ctx, r.trace.Options()) }
+
+func (r *replayed) preloadFor(ctx context.Context, o replay.Options) error {
 	if o.Survey == nil {
 		return nil
 	}
 	o.Loaded = staging.LoadScripts(ctx, r.target, o.Survey, r.statement.Libraries())
-	r.trace = replay.New(o)
+	o.NowNanos = func() int64 { return time.Now().UnixNano() }
+	// If keys must expire at certain points of the load, its start is fixed before they are written.
+	for attempt := 1; ; attempt++ {
+		if r.loop != nil { // the keys of the last trial or attempt
+			if err := r.removeLogKeys(ctx); err != nil {
+				return err
+			}
+		}
+		r.trace = replay.New(o)
+		began, requests := time.Now(), r.trace.Prepared()
+		ready := began
+		if r.trace.NeedsStart() {
+			ready = began.Add(r.timeToPrepare(requests))
+		}
+		o.StartNanos = ready.Add(r.lead()).UnixNano()
+		r.trace = replay.New(o)
+		if err := r.restore(ctx); err != nil {
+			return err
+		}
+		if missed := r.trace.CatchUp(); missed != nil {
+			if _, _, err := r.sendAside(ctx, progress.Preloading, 0, missed); err != nil { // some may fail, as in the recording
+				return err
+			}
+		}
+		r.prepared, r.preparedIn = requests, time.Since(began)
+		if !r.trace.NeedsStart() || time.Now().Before(ready) || attempt == maxPreparations {
+			return await.Pause(ctx, time.Until(ready))
+		}
+	}
+}
+
+const (
+	maxPreparations = 3                     // after that the load begins late, and its hit ratio shows whether that matters
+	usualRestore    = 10 * time.Microsecond // for a small key
+)
+
+// timeToPrepare returns half as much again as a starting state should take, judged by the last one.
+func (r *replayed) timeToPrepare(requests int64) time.Duration {
+	share := min(1, float64(requests)/float64(max(1, r.prepared)))
+	return readerLead + (time.Duration(share*float64(r.preparedIn))+time.Duration(max(0, requests-r.prepared))*usualRestore)*3/2
+}
+
+// restore writes the keys of the RDB files.
+func (r *replayed) restore(ctx context.Context) error {
+	o := r.trace.Options()
 	if o.Restored() == 0 {
 		return nil
 	}

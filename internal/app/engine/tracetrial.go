@@ -77,19 +77,11 @@ func (r *replayed) trial(ctx context.Context, warmup, length time.Duration) (t t
 func (r *replayed) startCopies(ctx context.Context, copies *replay.Copies) (load request.Load, end func(), err error) {
 	o := copies.Options()
 	if !o.ReadOnly {
-		if err := r.removeLogKeys(ctx); err != nil {
-			return load, nil, err
-		}
-		r.trace = replay.New(o)
-		if err := r.preload(ctx); err != nil {
+		if err := r.preloadFor(ctx, o); err != nil {
 			return load, nil, err
 		}
 	}
-	if missed := copies.CatchUp(time.Now().UnixNano()); missed != nil {
-		if _, _, err := r.sendAside(ctx, progress.Preloading, 0, missed); err != nil { // some may fail, as in the recording
-			return load, nil, err
-		}
-	}
+	r.beforeTrial = r.countForTrial(ctx)
 	if o.Clients > 0 {
 		r.shape.connections = o.Clients
 		r.chooseThreads()

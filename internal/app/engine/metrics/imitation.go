@@ -30,6 +30,9 @@ func OfFit() Tolerance {
 	return Tolerance{amounts: 0.25, hits: 0.05, remedy: "; loadgen replay sends the recorded commands themselves"}
 }
 
+// OfTrial returns the tolerance of a trial, which has another rate than the traffic, and samples it.
+func OfTrial() Tolerance { return Tolerance{amounts: 0.25, hits: 0.05} }
+
 // WithPrefix returns the tolerance for a run that puts a prefix before its keys, which may be "".
 func (t Tolerance) WithPrefix(prefix string) Tolerance {
 	t.prefix = prefix

@@ -48,6 +48,8 @@ type Plan struct {
 	CurvePoints int
 	// Tell, if not nil, is called with the result of every trial.
 	Tell func(results.CapacityTrial)
+
+	finds bool // the last trial that passes confirms the result, unlike in a curve
 }
 
 // Validate returns an error if the plan is invalid.
@@ -92,6 +94,7 @@ func Find(ctx context.Context, s *engine.Session, p Plan) (*results.Capacity, er
 			return nil, err
 		}
 	}
+	p.finds = true
 	rec := s.Record()
 	out := &results.Capacity{
 		Schema: results.Schema, Name: rec.Name, Started: time.Now(), Command: rec.Command,
@@ -147,10 +150,14 @@ func (p *Plan) trial(ctx context.Context, s *engine.Session, rate float64, durin
 		t, err = s.Trial(ctx, rate, p.Warmup, p.Trial)
 	}
 	why, byErrors := p.judge(&t.Result)
+	noise := disturbed(t)
+	if p.finds && !during && why == "" && err == nil {
+		s.Accept(ctx, t)
+	}
 	return results.CapacityTrial{
 		During: during, RatePerSec: rate, Passed: why == "" && err == nil, Why: why,
 		Requests: t.Totals.Requests, Errors: t.Totals.Errors, OpsPerSec: t.Totals.OpsPerSec, Response: t.Totals.Response,
-		ClientBehind: t.ClientBehind, Disturbed: disturbed(t), MovedSlots: t.MovedSlots, MovedKeys: t.MovedKeys,
+		ClientBehind: t.ClientBehind, Disturbed: noise, MovedSlots: t.MovedSlots, MovedKeys: t.MovedKeys,
 		ServiceP50US: t.Totals.Service.P50, ServiceMeanUS: t.Totals.Service.Mean,
 		TooManyErrors: byErrors, ErrorKinds: t.Totals.ErrorKinds, ErrorTexts: t.ErrorTexts,
 		Copies: t.Copies, SpedUp: t.SpedUp,
