@@ -112,7 +112,9 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	claim.Candidates = counters.Candidates(m.calls.nodes, calls.nodes, sent, before[primaries:], after[min(primaries, len(after)):])
 	claim.WithKeys = counters.WithKeys(m.calls.nodes, calls.nodes)
 	unfinished := int64(len(e.locks.Keys())) // a renewal of each lock may await its reply
-	claim.LockCommands = admin.CommandsPerLockWrite * (calls.lockWrites - m.calls.lockWrites + unfinished)
+	renewals := calls.lockWrites - m.calls.lockWrites + unfinished
+	claim.LockCommands = admin.CommandsPerLockWrite * renewals
+	claim.LockHits = admin.HitsPerLockWrite * renewals
 	return counters.Compare(claim, before, after)
 }
 

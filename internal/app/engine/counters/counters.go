@@ -55,7 +55,8 @@ type Claim struct {
 	// run, or nil if it is unknown. The run's locks explain up to LockCommands of them.
 	Candidates   *int64
 	LockCommands int64
-	Writes       bool // some of the requests write, so no replica has answered them
+	LockHits     int64 // the reads among those
+	Writes       bool  // some of the requests write, so no replica has answered them
 	// WithKeys is the number of commands with keys on the servers, and LoadCommands the part of Commands
 	// that was in requests. They show an application that is smaller than the allowance for the rest.
 	WithKeys, LoadCommands int64
@@ -220,7 +221,7 @@ func hits(c Claim, hits, misses int64, alone bool) results.Finding {
 	f := results.Finding{Figure: results.FigureHits, Outcome: results.Agrees}
 	own := c.Hits + c.Misses + c.Undecided
 	fewer := exceeds(c.Hits, hits, own) || exceeds(c.Misses, misses, own) || exceeds(own, hits+misses, own)
-	more := exceeds(hits+misses, own, own)
+	more := exceeds(hits+misses, own+c.LockHits, own)
 	switch {
 	case fewer || more && alone && c.Failed == 0:
 		f.Outcome = results.Disagrees

@@ -21,7 +21,7 @@ func TestCompare(t *testing.T) {
 		"more misses":      {func(_ *Claim, s *stats) { s.Misses = 900 }, "hits disagrees"},
 		"another client":   {func(_ *Claim, s *stats) { s.Commands, s.Misses = 1700, 900 }, "requests others, hits others"},
 		"a small client":   {func(c *Claim, s *stats) { c.WithKeys, s.Commands, s.Hits = 1030, 1140, 730 }, "requests others, hits others"},
-		"the run's locks":  {func(c *Claim, _ *stats) { c.WithKeys, c.LockCommands = 1030, 30 }, ""},
+		"the run's locks":  {func(c *Claim, s *stats) { c.WithKeys, c.LockCommands, c.LockHits, s.Hits = 1100, 100, 40, 740 }, ""},
 		"scripts":          {func(c *Claim, s *stats) { c.Open, s.Commands, s.Misses = true, 1700, 900 }, "hits others"},
 		"hits unknown":     {func(_ *Claim, s *stats) { s.Hits, s.Misses = -1, -1 }, ""},
 		"hits always zero": {func(_ *Claim, s *stats) { s.Hits, s.Misses = 0, 0 }, ""},
