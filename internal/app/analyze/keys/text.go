@@ -280,7 +280,7 @@ func (r *Report) nodesBy(m keyset.Measure) human.Section {
 		slices.SortStableFunc(nodes, func(a, b nodeReport) int { return cmp.Compare(load(b), load(a)) })
 		s.Title = fmt.Sprintf("Nodes (the %d fullest of %s)", report.MaxNodeRows, human.Count(len(r.Nodes)))
 	}
-	s.Table = human.NewTable("node", "name", "range", "slots", "keys", "bytes", "ops", "of "+m.String(), "over mean").Numbers(0).Texts(1, 2).Named("nodes")
+	s.Table = human.NewTable("node", "name", "range", "slots", "keys", "bytes", "ops", "of "+m.String(), "× mean").Numbers(0).Texts(1, 2).Named("nodes")
 	for _, n := range nodes {
 		row := append([]human.Cell{
 			human.Shown(strconv.Itoa(n.Node)).With("node", n.name()), human.Shown(n.Addr + n.File),
@@ -346,7 +346,7 @@ func withExpected(seen, expected float64, format func(float64) string) string {
 
 // hottestSection lists the hottest slots. Its CSV goes on with all others, if they were asked for.
 func (r *Report) hottestSection() human.Section {
-	t := human.NewTable("slot", "node", "keys", "bytes", "ops", "share", "over mean", "mostly").Numbers(0).Names(7).Named("slots")
+	t := human.NewTable("slot", "node", "keys", "bytes", "ops", "share", "× mean", "mostly").Numbers(0).Names(7).Named("slots")
 	putRanked(t, r.shown.slots, slices.Concat(r.Hottest, r.otherSlots), r.slotCells)
 	return human.Section{Title: "Hottest slots by " + r.shown.by.String(), Table: t.WithoutEmpty()}
 }

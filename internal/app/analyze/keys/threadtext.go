@@ -62,7 +62,7 @@ func (r *Report) threadsSection() human.Section {
 		slices.SortStableFunc(threads, func(a, b threadReport) int { return cmp.Compare(b.load[by.measure], a.load[by.measure]) })
 		s.Title = fmt.Sprintf("Threads (the %d fullest of %s)", rows, human.Count(len(threads)))
 	}
-	s.Table = human.NewTable("thread", "keys", "bytes", "ops", "of "+by.By, "over mean").Named("threads")
+	s.Table = human.NewTable("thread", "keys", "bytes", "ops", "of "+by.By, "× mean").Named("threads")
 	for _, t := range threads {
 		loads := r.Loads(t.load[keyset.Keys], t.load[keyset.Bytes], t.load[keyset.Ops])
 		share := report.Share(t.load[by.measure], by.total)
