@@ -34,6 +34,7 @@ const (
 	sameFiles                    // it came with the files that this run reads, so it does not show them to be of the same server
 	givenUp                      // it has other filters and the source lacks it, which the user says is on purpose
 	otherPath                    // only backups at other paths had its value, so this run, which has Skip, does not delete it
+	lacked                       // see EventLacked
 )
 
 // entry is what the copy has written to one key.

@@ -115,8 +115,12 @@ func (r *resumeState) line(l *LogLine) error {
 	case EventFound:
 		for _, k := range l.Keys {
 			at := o.hash(k.Name)
-			ended := (otherFilters | otherPath) &^ r.ties
+			ended := (otherFilters | otherPath | lacked) &^ r.ties
 			o.setTies(at, o.ties[at]&^ended)
+		}
+	case EventLacked:
+		for _, k := range l.Keys {
+			o.addTie(k.Name, lacked)
 		}
 	case EventWritten:
 		for _, k := range r.pending[l.Batch] {

@@ -191,12 +191,18 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 		if present, _, err = c.withoutOthers(ctx, present); err != nil {
 			return err
 		}
+		var left []LogKey
 		for _, name := range present {
 			mirrored := !c.restores && !c.owned.hasTie(name, otherPath)
 			gone[c.owned.hash(name)] = mirrored
 			if mirrored {
 				bySlot[slot.Of(name)]++
+			} else if !c.owned.hasTie(name, lacked) {
+				left = append(left, LogKey{Name: name})
 			}
+		}
+		if err := c.journal.record(EventLacked, "", left...); err != nil {
+			return err
 		}
 		return c.forgetKeys(slices.DeleteFunc(absent, func(name []byte) bool { return c.owned.hasTie(name, otherFilters) }))
 	})

@@ -263,7 +263,7 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 		return unchanged, nil // keep would take the key out of the log
 	}
 	before := c.owned.claim(i, !there || c.OnConflict == Replace)
-	i.found = before.ties&(otherFilters|otherPath) != 0
+	i.found = before.ties&(otherFilters|otherPath|lacked) != 0
 	if c.owned.isFollowed(i.key) {
 		c.owned.sent.push(c.owned.hash(i.key), i.version())
 	}

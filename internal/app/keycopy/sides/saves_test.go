@@ -1,6 +1,7 @@
 package sides
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -186,4 +187,37 @@ func TestWarningOfSharedKeys(t *testing.T) {
 	if !maps.Equal(whenTold, first) {
 		t.Errorf("at the warning the target has %v, want %v", whenTold, first)
 	}
+}
+
+// TestNightlyPipeWithSkip replaces a third of the keys each night, and the old ones stay on the target.
+func TestNightlyPipeWithSkip(t *testing.T) {
+	target := emptyTarget(t)
+	want := keyspace{}
+	for day := range 12 {
+		keys := numbered("k", 5, "counter", fmt.Sprint(day))
+		maps.Copy(keys, numbered(fmt.Sprintf("day%d:", day), 3))
+		maps.Copy(want, keys)
+		target.mustCopy(t, piped(t, writeDump(t, "file", keys, day, "")), skip)
+	}
+	target.want(t, want)
+	if _, err := target.copyFrom(t, piped(t, writeDump(t, "file", numbered("k", 5), 12, "")), keycopy.Options{}); err == nil {
+		t.Error("a copy that may delete has continued the log with a few of its keys")
+	}
+	target.want(t, want)
+}
+
+func TestPipeWithSkipAfterKeysHaveExpired(t *testing.T) {
+	target := emptyTarget(t)
+	r := target.mustCopy(t, piped(t, writeDump(t, "file", numbered("k", 2, "counter", "1"), 0, "")), skip)
+	log, err := os.ReadFile(r.Log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expired := keycopy.LogLine{Event: keycopy.EventWrite, Keys: []keycopy.LogKey{{Name: []byte("session"), Sum: 1, ExpireMillis: 1}}}
+	if err := os.WriteFile(r.Log, expired.Append(log), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	later := numbered("k", 2, "counter", "2")
+	target.mustCopy(t, piped(t, writeDump(t, "file", later, 1, "")), skip)
+	target.want(t, later)
 }
