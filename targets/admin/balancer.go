@@ -242,6 +242,7 @@ func (b *Balancer) moveBy(ctx context.Context, s *Step, strategy targets.Strateg
 	}
 	begun := time.Now()
 	logErrs := make([]error, len(lines))
+	var unconfirmed [slot.DefaultCount]bool // lanes write it at the same time, each for its own slots
 	moved, err = b.migrate(ctx, s.Moves, targets.Migration{
 		Strategy: strategy, KeepPrimary: true, MayEvict: s.MayEvict, Sizes: s.Bytes,
 		Parallel: true, MaxBlock: maxBlock, Share: b.options.Limits.Share, Pace: b.throttle.pace,
@@ -251,14 +252,23 @@ func (b *Balancer) moveBy(ctx context.Context, s *Step, strategy targets.Strateg
 			}
 			return b.throttle.admit(ctx, 0) // Pace counts the bytes
 		},
-		Begin: b.throttle.follow,
+		Begin: func(m targets.Move) {
+			unconfirmed[m.Slot] = strategy == targets.Atomic
+			b.throttle.follow(m)
+		},
 		End: func(m targets.Moved) {
+			unconfirmed[m.Slot] = false
 			i := slices.Index(sources, m.From)
 			logErrs[i] = cmp.Or(logErrs[i], b.keep(&MoveLine{Event: EventMoved, Time: stamp(time.Now()), Step: lines[i].Step,
 				Slots: SlotRanges{{First: m.Slot, Last: m.Slot}}, Keys: m.Keys, Bytes: m.Bytes, Seconds: m.Took.Seconds()}))
 		},
 	})
-	if open := b.leftOpen(context.WithoutCancel(ctx), s, err); open != nil {
+	open := b.leftOpen(context.WithoutCancel(ctx), s, err)
+	ordered := slices.DeleteFunc(slices.Clone(s.Moves), func(m targets.Move) bool { return !unconfirmed[m.Slot] })
+	if len(ordered) > 0 && (open != nil || b.mayHaveArrived(context.WithoutCancel(ctx), ordered)) {
+		open = UnknownOutcomeError{lists.Map(ordered, func(m targets.Move) slot.Slot { return m.Slot })}
+	}
+	if open != nil {
 		b.allClosed = false
 		return moved, errors.Join(err, open)
 	}
@@ -305,6 +315,34 @@ func (b *Balancer) keep(line *MoveLine) error {
 // next run completes or undoes these moves.
 var ErrSlotsOpen = errors.New("slots are left half moved; start the same command again when the servers answer and have room, and it closes them first")
 
+// UnknownOutcomeError means that the balancer has not seen the end of an atomic migration. It
+// wraps ErrSlotsOpen, since the next run must wait for that end.
+type UnknownOutcomeError struct{ Slots []slot.Slot }
+
+// Unwrap returns ErrSlotsOpen.
+func (UnknownOutcomeError) Unwrap() error { return ErrSlotsOpen }
+
+// Error says how to learn the outcome.
+func (e UnknownOutcomeError) Error() string {
+	return fmt.Sprintf("the outcome for %s is unknown, because the servers complete an atomic migration by themselves; "+
+		"CLUSTER NODES shows the owners, and the same command continues from there", ShortSlots(e.Slots))
+}
+
+// mayHaveArrived reports whether the destination of a step claims a slot of the moves, or does not tell.
+func (b *Balancer) mayHaveArrived(ctx context.Context, moves []targets.Move) bool {
+	view, err := b.nodes.View(ctx, moves[0].To)
+	return err != nil || slices.ContainsFunc(moves, func(m targets.Move) bool { return view.Claims(m.Slot) })
+}
+
+// uncheckedError is ErrSlotsOpen if the servers could not be asked.
+type uncheckedError struct{}
+
+func (uncheckedError) Unwrap() error { return ErrSlotsOpen }
+
+func (uncheckedError) Error() string {
+	return "cannot tell whether a slot is open; start the same command again when the servers answer, and it checks that first"
+}
+
 // leftOpen returns an error if slots of a step are still half moved after the
 // step has ended with the given error. A failover may have wiped out the marks of
 // an open slot, so their absence is not enough.
@@ -319,7 +357,7 @@ func (b *Balancer) leftOpen(ctx context.Context, s *Step, failure error) error {
 	}
 	transits, err := b.nodes.Transits(ctx)
 	if err != nil {
-		return errors.Join(ErrSlotsOpen, err)
+		return errors.Join(err, uncheckedError{})
 	}
 	for _, t := range transits {
 		if slices.ContainsFunc(s.Moves, func(m targets.Move) bool { return t.Holds(m.Slot) }) {

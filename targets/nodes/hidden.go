@@ -60,7 +60,7 @@ func (n *Nodes) refuseHidden(ctx context.Context, moves []targets.Move, hiding m
 		for part := range slices.Chunk(b.Moves, maxPipeline) {
 			counts, err := nodes[b.To].countImporting(ctx, Batch{Moves: part}.slots(), nodes[b.From].ID, allowsAtomicMove)
 			if err != nil {
-				return fmt.Errorf("migrate: nothing was moved: %w", err)
+				return fmt.Errorf("migrate: slots %s stay where they are: %w", slot.Text(b.Ranges), err)
 			}
 			if err := n.refuseLeftovers(ctx, part, counts, true); err != nil {
 				return err

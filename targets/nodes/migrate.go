@@ -166,7 +166,7 @@ func (n *Nodes) checkAgain(ctx context.Context, moves []targets.Move) error {
 func checkAllDatabases(ctx context.Context, nodes []node, moves []targets.Move) error {
 	for _, b := range batches(moves) {
 		if err := checkDatabases(ctx, nodes[b.From], nodes[b.To], b.slots()); err != nil {
-			return fmt.Errorf("migrate: nothing was moved: %w", err)
+			return fmt.Errorf("migrate: slots %s stay where they are: %w", slot.Text(b.Ranges), err)
 		}
 	}
 	return nil

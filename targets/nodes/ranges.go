@@ -216,7 +216,7 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if err != nil {
 		outcome := "the slots stay where they were"
 		if commands := r.by.ManualCommands(b, task); commands != "" {
-			outcome += ", unless the command was executed and only its reply was lost" + r.all.Remedy(":\n"+commands)
+			outcome += ", unless the servers have accepted the command and move them by themselves" + r.all.Remedy(":\n"+commands)
 		}
 		return nil, r.moveError(b, err, outcome)
 	}

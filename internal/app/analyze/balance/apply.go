@@ -35,6 +35,8 @@ type Applied struct {
 	Left    int                `json:"slots_left"` // slots of the plan that did not move
 	Why     string             `json:"why_left,omitempty"`
 	After   map[string]float64 `json:"max_over_target"` // by measure, calculated with the sizes in the plan, or from OpsMeasured
+	// Unknown is how many of the slots in Left the servers may have moved after all.
+	Unknown int `json:"slots_unknown,omitempty"`
 	// OpsMeasured is the imbalance by ops that was measured after the moves. It is nil
 	// if ops were not balanced, or for the reason in OpsUnmeasured.
 	OpsMeasured   *rebalance.Interval `json:"ops_measured,omitempty"`
@@ -241,6 +243,9 @@ func (w *planExecutor) run(ctx context.Context) error {
 	end := w.o.host.Watch(w.progress())
 	w.left, err = x.Run(ctx, w.left, w.arrived)
 	end()
+	if unknown, is := errors.AsType[admin.UnknownOutcomeError](err); is {
+		report.Applied.Unknown = len(unknown.Slots)
+	}
 	switch {
 	case errors.Is(err, ErrNoRoom):
 		report.Applied.Why = err.Error()

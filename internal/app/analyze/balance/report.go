@@ -88,6 +88,10 @@ func (r *Report) appliedData() human.Cell {
 
 // describe returns a sentence on the moved slots and their effect.
 func (a *Applied) describe(r *Report) string {
+	if a.Unknown > 0 {
+		return fmt.Sprintf("The outcome for %s is unknown, and the tables of nodes leave that move out. Of the plan's other slots, %d moved and %d did not.",
+			human.Counted(a.Unknown, "slot"), a.Slots, a.Left-a.Unknown)
+	}
 	by := r.By()
 	worst := 0.0
 	for _, name := range r.BalancedBy {
