@@ -245,6 +245,9 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	return r.movedSlots(ctx, b, timing), err
 }
 
+// ErrLeftovers means that a move was refused, because its destination already has keys in the slot.
+var ErrLeftovers = errors.New("leftovers of another migration")
+
 // refuseLeftovers returns an error if the destination already has keys in one
 // of the slots. counts holds the number of keys for each move. If advise is true,
 // the error has commands that need SETSLOT and MIGRATE.
@@ -257,8 +260,8 @@ func (n *Nodes) refuseLeftovers(ctx context.Context, moves []targets.Move, count
 	if advise {
 		advice = n.strayAdvice(ctx, moves[i])
 	}
-	return fmt.Errorf("migrate: slot %d: %s already holds %d keys of it, leftovers of another migration; nothing was touched%s",
-		moves[i].Slot, n.node(moves[i].To).Addr(), counts[i], advice)
+	return fmt.Errorf("migrate: slot %d: %s already holds %d keys of it, %w; nothing was touched%s",
+		moves[i].Slot, n.node(moves[i].To).Addr(), counts[i], ErrLeftovers, advice)
 }
 
 // begin orders a batch. An interruption waits for the task's name, without which nobody could cancel it.

@@ -248,6 +248,7 @@ func (s *Session) TrialWithMigration(ctx context.Context, rate float64, warmup, 
 		failed = e.locks.Lost()
 	}
 	t.MovedSlots, t.MovedKeys = len(moved), lists.SumOf(moved, func(m targets.Moved) int64 { return m.Keys })
+	e.changes.ForgetRefused(nil, moves, moved, failed) // earlier trials have returned their slots
 	o := e.changes.ReturnSlots(ctx)
 	e.Pending.Undo.Left(o.Left)
 	e.warn(o.Notices)

@@ -2,6 +2,7 @@ package rollback
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
+	"slotbench/targets/nodes"
 )
 
 // SlotChanges returns the slots that are logged as moved.
@@ -56,6 +58,30 @@ func (k *Tracker) KeepSlots(before map[slot.Slot]admin.SlotChange, moves []targe
 		}
 		for _, move := range moved {
 			delete(changes, move.Slot)
+		}
+		c.SetSlotChanges(changes)
+	})
+}
+
+// ForgetRefused undoes LogMoves for the slots that have never moved, if their migration has ended
+// at leftover keys. The rollback would take those for the run's own, and move them to the slot's owner.
+func (k *Tracker) ForgetRefused(before map[slot.Slot]admin.SlotChange, moves []targets.Move, moved []targets.Moved, failure error) {
+	if !errors.Is(failure, nodes.ErrLeftovers) || errors.Is(failure, nodes.ErrLeftOpen) {
+		return
+	}
+	_ = k.pending.Undo.Note(func(c *admin.RunChanges) { // if this fails, the leftovers are moved, as after a crash
+		logged := c.SlotChanges()
+		changes := c.SlotChanges()
+		for _, move := range moves {
+			delete(changes, move.Slot)
+			if change, known := before[move.Slot]; known {
+				changes[move.Slot] = change
+			}
+		}
+		for _, move := range moved {
+			if change, known := logged[move.Slot]; known {
+				changes[move.Slot] = change
+			}
 		}
 		c.SetSlotChanges(changes)
 	})
