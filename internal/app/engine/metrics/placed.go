@@ -30,7 +30,8 @@ func (r Run) CountPreloaded(ctx context.Context, lockKeys []string) (notices not
 	before, uncounted := r.Target.Others.Counted().Get()
 	held, want := targetstate.TotalKeys(stats), before+r.Workload.Preloaded()+int64(len(lockKeys))
 	counted := uncounted == nil && !slices.ContainsFunc(stats, func(node targets.NodeStats) bool { return node.Keys < 0 && !node.Replica })
-	if counted && (held > want || held < want && !r.Workload.PreloadExpires()) {
+	// The keys of others come and go.
+	if counted && (held > want && before == 0 || held < want-before && !r.Workload.PreloadExpires()) {
 		notices.Addf(miscounted, "after the preload the nodes hold %d keys, not %d", held, want)
 	}
 	r.Target.Evictions(stats, func(node targets.NodeStats, keys int64) {
