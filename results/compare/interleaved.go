@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // The load generator can measure several systems in alternating turns of a few
@@ -229,7 +230,7 @@ func (s *Summary) pooled(m *Metric, f *Figure, seed uint64) {
 // of others, and about processes that were never restarted.
 func (c *Comparison) turnWarnings() (warnings notice.List) {
 	if text := c.disturbance(); text != "" {
-		warnings.Add(slicesDisturbed.New(text))
+		warnings.Add(tables.SlicesDisturbed.New(text))
 	}
 	var attached []string
 	for _, side := range c.Sides {

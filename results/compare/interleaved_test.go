@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/testkit"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // Parameters of the simulated turns. Each group of runs has random noise that
@@ -155,7 +156,7 @@ func TestTurnWarnings(t *testing.T) {
 		noisy(2)(run.Record)
 	}
 	warnings := c.turnWarnings()
-	if len(warnings) != 3 || !states(warnings[0], slicesDisturbed, "20 %") {
+	if len(warnings) != 3 || !states(warnings[0], tables.SlicesDisturbed, "20 %") {
 		t.Fatalf("warnings = %q, want 3, the first about other processes", warnings)
 	}
 	if warnings = warnings[1:]; !states(warnings[0], busyBetweenSlices, "saving", "30 %") || !states(warnings[1], neverRestarted, "theirs") {

@@ -39,7 +39,6 @@ var (
 	slicesTooShort    = notice.Define("slices_too_short", notice.Warning)
 	slicesLengthened  = notice.Define("slices_lengthened", notice.Note)
 	sliceTimesDiffer  = notice.Define("slice_times_differ", notice.Note)
-	slicesDisturbed   = notice.Define("slices_disturbed", notice.Warning)
 	busyBetweenSlices = notice.Define("busy_between_slices", notice.Warning)
 	forkedInSlices    = notice.Define("forked_in_slices", notice.Warning)
 	neverRestarted    = notice.Define("never_restarted", notice.Warning)

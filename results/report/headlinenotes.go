@@ -125,7 +125,7 @@ func (h *headline) screenNotices(all notice.List) notice.List {
 func (h *headline) concerns(n notice.Notice) bool {
 	singleRuns := h.comparison != nil && isSingleRuns(h.comparison)
 	switch n.Code {
-	case tables.VerdictNoise.Code, tables.CPUStolen.Code:
+	case tables.VerdictNoise.Code, tables.CPUStolen.Code, tables.SlicesDisturbed.Code:
 		return h.noiseMark() == ""
 	case tables.SlowRequests.Code:
 		causes := slices.Concat(lists.Map(h.records(), func(rec *results.Record) []results.LatencyCause { return rec.Diagnosis.TargetCauses() })...)

@@ -9,6 +9,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/tables"
 )
 
 // runs holds the constructors of the synthetic records, by name.
@@ -266,5 +267,12 @@ func TestAComparisonWarnsOfItsOwnMoveOnlyIfItStallsForLong(t *testing.T) {
 		if err := ComparisonSummary(&out, c, Options{}); err != nil || strings.Contains(out.String(), "MIGRATE") != want {
 			t.Errorf("%v ms: %v\n%s", millis, err, &out)
 		}
+	}
+}
+
+func TestNoiseIsAFootnoteOrAWarning(t *testing.T) {
+	warning := tables.SlicesDisturbed.New("other processes took CPUs")
+	if runHeadline(noisy()).concerns(warning) || !runHeadline(migrated()).concerns(warning) {
+		t.Error("want the warning only without the footnote")
 	}
 }

@@ -10,6 +10,7 @@ import (
 // The notices of runs and comparisons that a report leaves out if its table says the same.
 var (
 	CPUStolen           = notice.Define("cpu_stolen", notice.Warning)
+	SlicesDisturbed     = notice.Define("slices_disturbed", notice.Warning)
 	VerdictNoise        = notice.Define("verdict_noise", notice.Warning)
 	SlowRequests        = notice.Define("slow_requests", notice.Warning, notice.Latency...)
 	SystemFailed        = notice.Define("system_failed", notice.Error)

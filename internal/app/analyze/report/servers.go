@@ -66,6 +66,7 @@ func describeFull(s *footprint.Server) notice.Notice {
 // the server reports for them.
 func Disagreements(servers []footprint.Server) notice.List {
 	off := slices.DeleteFunc(slices.Clone(servers), func(s footprint.Server) bool { return !s.Disagrees() })
+	explained := false
 	return nameServers(off, func(s *footprint.Server) notice.Notice {
 		text := fmt.Sprintf("On %s, %s of a used_memory of %s are unexplained: the keys add up to %s.",
 			s.Addr, human.Bytes(s.Unexplained), human.Bytes(s.Used), human.Bytes(s.Keys))
@@ -73,7 +74,8 @@ func Disagreements(servers []footprint.Server) notice.List {
 			text = fmt.Sprintf("On %s, the keys add up to %s, which is %s more than used_memory leaves for them.",
 				s.Addr, human.Bytes(s.Keys), human.Bytes(-s.Unexplained))
 		}
-		if s.Miscounts {
+		if s.Miscounts && !explained {
+			explained = true
 			text += " MEMORY USAGE of this Redis counts too much for large hashes and sets, and too little for small collections and streams. " +
 				"An RDB file or --replication gives the right sizes."
 		}

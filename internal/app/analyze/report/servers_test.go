@@ -12,7 +12,10 @@ func TestDisagreementNamesMemoryUsage(t *testing.T) {
 		for _, keysBytes := range []uint64{1e6, 15e6} {
 			s := footprint.Parse("a:1", "used_memory:11000000\r\nused_memory_startup:1000000\r\nused_memory_dataset:10000000\r\nredis_version:"+version)
 			s.Hold(300, keysBytes)
-			if found := Disagreements([]footprint.Server{*s}); len(found) != 1 || strings.Contains(found[0].Text, "--replication") != want {
+			other := *s
+			other.Addr = "b:1"
+			found := Disagreements([]footprint.Server{*s, other})
+			if len(found) != 2 || strings.Contains(found[0].Text, "--replication") != want || strings.Contains(found[1].Text, "--replication") {
 				t.Errorf("%s, keys of %d bytes: %v", version, keysBytes, found)
 			}
 		}
