@@ -196,13 +196,14 @@ func changesSection(c *compare.Comparison, p *compare.Pair, base, other *compare
 		below = append(below, fmt.Sprintf("A: %s. B: %s.", p.Base, p.Other))
 	}
 	t := human.NewTable("", baseHead, otherHead, "change", interval, "p", "detectable", "").Texts(7).Named("changes")
+	shown := withoutMisleading(c, *p)
 	for i := range p.Changes {
 		change := &p.Changes[i]
 		title := metricTitle(change.Metric)
 		if change.Primary {
 			title += " *"
 		}
-		outcome := outcomeText(change)
+		outcome := outcomeText(&shown.Changes[i])
 		if narrow && outcome != "" && outcome != compare.Better && outcome != compare.Worse {
 			below = append(below, fmt.Sprintf("%s: %s.", upperFirst(metricTitle(change.Metric)), outcome))
 			outcome = ""

@@ -56,7 +56,7 @@ func versus(p *compare.Pair) string { return human.Clean(p.Other + " vs " + p.Ba
 // intervalPictures shows the differences between the sides of a pair, with a row
 // for each metric.
 func intervalPictures(c *compare.Comparison, pair int) []human.Picture {
-	p := &c.Against[pair]
+	p := withoutMisleading(c, c.Against[pair])
 	chart := plot.Intervals{
 		Title:       fmt.Sprintf("How far %s is from %s, with %.0f %% intervals", p.Other, p.Base, 100*c.Confidence),
 		Description: "The change of each metric and its interval; the table above has the numbers.",

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -38,10 +39,14 @@ func supported(c *compare.Comparison, p compare.Pair) *compare.Pair {
 
 // worded is like supported, and also withholds the claims that would mislead people.
 func worded(c *compare.Comparison, tested compare.Pair) *compare.Pair {
-	p := supported(c, tested)
+	return withoutMisleading(c, *supported(c, tested))
+}
+
+func withoutMisleading(c *compare.Comparison, p compare.Pair) *compare.Pair {
+	p.Changes = slices.Clone(p.Changes)
 	base, other := c.Side(p.Base), c.Side(p.Other)
-	if base == nil || other == nil || len(base.Records()) == 0 {
-		return p
+	if base == nil || other == nil || len(base.Records()) == 0 || len(other.Records()) == 0 {
+		return &p
 	}
 	for i, change := range p.Changes {
 		if why := whyMisleading(change, base.Records()[0], other.Records()[0]); why != "" && differs(&change) {
@@ -49,7 +54,7 @@ func worded(c *compare.Comparison, tested compare.Pair) *compare.Pair {
 			p.Changes[i].Note = why
 		}
 	}
-	return p
+	return &p
 }
 
 // whyMisleading says why a real difference between two runs makes neither the better one, or returns "".
@@ -57,20 +62,29 @@ func whyMisleading(change compare.Change, a, b *results.Record) string {
 	switch unit := assess.Named(change.Metric).Unit; {
 	case unit == gate.PerSecond || unit == gate.CPUMicros:
 		if x, y := keysPerRequest(a), keysPerRequest(b); max(x/y, y/x) > compare.LeastDifference {
-			return fmt.Sprintf("the loads name %.4g and %.4g keys a request", x, y)
+			return fmt.Sprintf("the loads name %.4g against %.4g keys a request", y, x)
 		}
 	case unit != gate.Bytes || change.Primary:
 	case change.Metric == "memory" || !knowsKeyMemory(a) || !knowsKeyMemory(b):
 		return "it includes the empty process"
 	case mayGrowWithSpeed(a) || mayGrowWithSpeed(b):
 		return "the faster system may have been sent more data"
+	case math.Abs(gainedPerNode(a)*(change.Ratio-1)) < idleGrowthBytes:
+		return "with so few --keys, buffers may explain it"
 	}
 	return ""
 }
 
+// idleGrowthBytes is about how much a server grows under load without any key.
+const idleGrowthBytes = 800e3
+
+func gainedPerNode(rec *results.Record) float64 {
+	return lists.SumOf(rec.Nodes, func(n results.Node) float64 { return float64(orZero(n.Growth).Bytes) }) / float64(len(rec.Nodes))
+}
+
 func knowsKeyMemory(rec *results.Record) bool {
 	_, known := assess.Named("memory.key").Value(rec)
-	return known && assess.KnowsGrowth(rec)
+	return known && gainedPerNode(rec) > 3*idleGrowthBytes
 }
 
 // differs reports whether a change, which may be nil, shows a difference.

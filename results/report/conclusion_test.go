@@ -101,7 +101,7 @@ func closedLoops(t *testing.T, primary string, keyBytes int64, operations ...str
 				node := &rec.Nodes[n]
 				node.KeysStart = node.Keys
 				node.RSSBytes = new(int64(1+i) * 20e6)
-				node.Growth = &results.Growth{Keys: 1000, Bytes: 1000 * []int64{300, keyBytes}[i]}
+				node.Growth = &results.Growth{Keys: 20_000, Bytes: 20_000 * []int64{300, keyBytes}[i]}
 			}
 		}
 	}
@@ -120,6 +120,7 @@ func TestConclusionOnMemory(t *testing.T) {
 	}{
 		"a larger process": {"throughput", "SET", 300, ""},
 		"larger keys":      {"throughput", "SET", 600, "memory per key"},
+		"maybe buffers":    {"throughput", "SET", 336, ""},
 		"growing lists":    {"throughput", "RPUSH", 150, ""},
 		"on request":       {"memory", "SET", 300, "server memory"},
 	} {
@@ -142,14 +143,26 @@ func TestConclusionOnMemory(t *testing.T) {
 
 func TestNoConclusionOnTheThroughputOfUnequalRequests(t *testing.T) {
 	for operation, want := range map[string]string{
-		`{"command": "MGET", "keys": 20}`:             "but the loads name 1 and 20 keys a request",
-		`{"command": "mset {key} a {key} b"}`:         "1 and 2 keys",
-		`{"transaction": ["GET {key}", "GET {key}"]}`: "1 and 2 keys",
+		`{"command": "MGET", "keys": 20}`:             "but the loads name 20 against 1 keys a request",
+		`{"command": "mset {key} a {key} b"}`:         "2 against 1 keys",
+		`{"transaction": ["GET {key}", "GET {key}"]}`: "2 against 1 keys",
 		`{"command": "HMGET {key} a b"}`:              "in throughput (−50.0 %)",
 	} {
 		c := closedLoops(t, "throughput", 300, `{"command": "GET"}`, operation)
 		if got := comparisonHeadline(c).conclusions(c)[0].Text; !strings.Contains(got, want) || c.Against[0].Primary().Outcome != compare.Worse {
 			t.Errorf("%s: want %q in %q, and the test's own outcome in %+v", operation, want, got, c.Against[0].Primary())
 		}
+	}
+}
+
+func TestFewKeysDoNotShowTheirMemory(t *testing.T) {
+	const set = `{"command": "SET"}`
+	c := closedLoops(t, "throughput", 50, set, set)
+	if h := comparisonHeadline(c); hasRow(h.rows, "memory.key") {
+		t.Errorf("a gain of 1 MB is mostly buffers: %q", headlineLines(h))
+	}
+	var details strings.Builder
+	if err := Comparison(&details, "table", c, Options{}); err != nil || regexp.MustCompile(`memory.*(better|worse)\n`).MatchString(details.String()) {
+		t.Errorf("the details judge the memory: %v\n%s", err, &details)
 	}
 }
