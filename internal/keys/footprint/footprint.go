@@ -41,7 +41,7 @@ type Server struct {
 	Base        uint64 `json:"base_bytes,omitempty"` // the empty server, and its links to other nodes
 	// Unexplained is negative if the keys add up to more than the server reports.
 	Unexplained int64 `json:"unexplained_bytes,omitempty"`
-	// Miscounts is set if MEMORY USAGE is far from the memory of collections, as since Redis 8.6.
+	// Miscounts is set if the sizes come from a MEMORY USAGE that is far from the memory of collections, as since Redis 8.6.
 	Miscounts bool `json:"memory_usage_miscounts,omitempty"`
 
 	// The process holds these beyond Used.
@@ -162,10 +162,13 @@ const (
 	NotableBytes = 1 << 20
 )
 
+// statisticsBytes allows for the latency histograms, which INFO does not itemize: 25 kB for each kind of command.
+const statisticsBytes = 1 << 20
+
 // Disagrees reports whether the keys add up to notably more or less than the
 // server reports for them.
 func (s *Server) Disagrees() bool {
-	return IsNotable(float64(max(s.Unexplained, -s.Unexplained)), float64(s.Keys+s.Tables))
+	return IsNotable(float64(max(s.Unexplained-statisticsBytes, -s.Unexplained)), float64(s.Keys+s.Tables))
 }
 
 // IsNotable reports whether a difference from the memory of a server needs an explanation.

@@ -135,6 +135,7 @@ func (n *nodeScan) holdAgainstServer(ctx context.Context, client redisclient.Cli
 	server := readFootprint(ctx, client)
 	if complete && n.readsAll(server) && (n.sized || n.keys == 0) {
 		server.Hold(n.keys, n.picked)
+		server.Miscounts = server.Miscounts && !n.o.Replication
 	}
 	if n.estimated == "" {
 		return server

@@ -21,3 +21,11 @@ func TestDisagreementNamesMemoryUsage(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStatisticsOfCommandsNeedNoExplanation(t *testing.T) {
+	s := footprint.Parse("a:1", "used_memory:4000000\r\nused_memory_startup:1000000\r\nused_memory_dataset:3000000")
+	s.Hold(300, 1.8e6)
+	if found := Disagreements([]footprint.Server{*s}); found != nil {
+		t.Error(found)
+	}
+}
