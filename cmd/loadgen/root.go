@@ -109,6 +109,11 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
+	if w := cmd.Flags().Lookup("workload"); w != nil {
+		if err := cli.MissingDash(cmd.Flags(), w, w.Value.String()); err != nil {
+			return app.Usage(err)
+		}
+	}
 	if hint := cli.HintForCommand(args[0]); hint != nil && !cmd.HasParent() {
 		return app.Usage(hint)
 	}

@@ -27,6 +27,8 @@ func TestOtherSpellingsAndTopics(t *testing.T) {
 		"-rate 500":                 "did you mean --rate? (see loadgen --help-all)",
 		"run -pipeline=16":          "did you mean --pipeline?",
 		"run -allow-data":           "did you mean --allow-data?",
+		"-workload session":         "did you mean --workload?",
+		"--slots 100":               "--migrate 100",
 		"run -r 500":                "loadgen has --keys",
 		"completion bash --x":       "(see loadgen completion bash --help)",
 		"failover":                  "\n  loadgen run local:redis --replicas 1 --event",

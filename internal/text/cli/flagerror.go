@@ -44,8 +44,8 @@ func FlagError(flags *pflag.FlagSet, err error) error {
 		return err
 	}
 	flag, cause := invalid.GetFlag(), invalid.Unwrap()
-	if name, _, _ := strings.Cut(flag.Shorthand+invalid.GetValue(), "="); flag.Shorthand != "" && flags.Lookup(name) != nil {
-		return fmt.Errorf("unknown flag -%s: did you mean --%[1]s?", name) // pflag reads -pipeline as -p ipeline
+	if err := MissingDash(flags, flag, invalid.GetValue()); err != nil {
+		return err
 	}
 	want, isPlain := wanted[flag.Value.Type()]
 	refused := isPlain && isOfParser(cause)
@@ -68,6 +68,14 @@ func isOfParser(err error) bool {
 func overflows(value, flagType string) bool {
 	_, err := strconv.ParseInt(value, 0, 64)
 	return strings.Contains(flagType, "int") && errors.Is(err, strconv.ErrRange)
+}
+
+// MissingDash returns an error if the value of a flag is the rest of a long name: pflag reads -pipeline as -p ipeline.
+func MissingDash(flags *pflag.FlagSet, flag *pflag.Flag, value string) error {
+	if name, _, _ := strings.Cut(flag.Shorthand+value, "="); flag.Shorthand != "" && flags.Lookup(name) != nil {
+		return fmt.Errorf("unknown flag -%s: did you mean --%[1]s?", name)
+	}
+	return nil
 }
 
 // SeeHelp adds the help that lists all flags of a command to an error about one.

@@ -25,6 +25,7 @@ type Hint struct {
 var Hints = []Hint{
 	{"bench,benchmark,run", "benchmark a server", "loadgen run redis://HOST:PORT"},
 	{"failover,kill", "measure a failover", "loadgen run local:redis --replicas 1 --event 'at=3s kill node=0'"},
+	{"loadgen --slots,run --slots", "move 100 slots under load", "loadgen run local:redis --migrate 100"},
 	{"versus,vs", "compare servers", "loadgen versus local:redis local:valkey"},
 	{"replay", "replay a recording", "loadgen replay recording"},
 	{
@@ -62,8 +63,8 @@ func HintForCommand(word string) error {
 // HintForFlag is HintForCommand for an error in the flags of cmd. Flags are parsed
 // first, so the real fault may be an unknown command before them.
 func HintForFlag(cmd *cobra.Command, err error) error {
-	if !cmd.HasParent() {
-		return HintForCommand(cmd.Flags().Arg(0))
+	if hint := HintForCommand(cmd.Flags().Arg(0)); hint != nil && !cmd.HasParent() {
+		return hint
 	}
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		return hintFor(cmd.Name()+" --"+unknown.GetSpecifiedName(), err.Error())
