@@ -182,10 +182,14 @@ func laggard(rec *results.Record) string {
 	case rec.LimitedByConnections():
 		return fmt.Sprintf("loadgen's %s (--connections), each waiting %s for a reply,",
 			human.Counted(rec.Config.Connections, "connection"), human.Micros(rec.Totals.Service.P50))
+	case rec.MostlyDisturbed() && !rec.Target.Launched:
+		return "the server, the network or a machine with noise from " + rec.Disturber()
 	case rec.MostlyDisturbed():
 		return "the server or a machine with noise from " + rec.Disturber()
 	case slices.ContainsFunc(rec.Events, func(e results.Event) bool { return e.Outage != nil }):
 		return "the server, with the requests that queued up in an outage,"
+	case !rec.Target.Launched:
+		return "the server or the network"
 	}
 	return "the server"
 }

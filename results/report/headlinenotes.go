@@ -112,7 +112,9 @@ func (h *headline) screenGates(gates []gate.Result) human.Section {
 // screenNotices returns the warnings that say more than the table and its footnotes.
 func (h *headline) screenNotices(all notice.List) notice.List {
 	all = lists.Map(all, func(n notice.Notice) notice.Notice {
-		n.Text = strings.TrimSuffix(n.Text, tables.OpenSlotsEffect)
+		if n.Code == tables.OthersKeysOpen.Code {
+			n.Text, _, _ = strings.Cut(n.Text, ": ") // the run has announced the effect
+		}
 		return n
 	})
 	return all.Serious().Where(func(n notice.Notice) bool {

@@ -59,11 +59,11 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 			{Role: human.Detail, Notes: briefDiagnosis(quiet, o.Width)},
 			otherEventsSection(rec),
 			imitation,
-			{Role: human.Detail, Notes: h.migrateHint()},
 		}}
 		for _, text := range slices.Concat(nextSteps(quiet, h.noiseMark() != ""), setupTexts(rec)) {
 			doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: human.Say(upperFirst(text))})
 		}
+		doc.Sections = append(doc.Sections, human.Section{Role: human.Detail, Notes: h.migrateHint()})
 		if o.Path != "" {
 			doc.Closing = tables.Closing(filepath.Dir(o.Path), o.Page)
 		}
@@ -193,7 +193,7 @@ func verdictAdvice(rec *results.Record, noiseIsNoted bool) string {
 		results.Errors:       "find the cause of the errors: the report has them by kind and operation",
 		results.Unsteady:     "run again with a longer --warmup or --duration",
 		results.ClientBound:  "run again with a free CPU for the load generator, or with a lower " + rateFlag(rec),
-		results.ShortOffered: "run again with a lower " + rateFlag(rec) + ", or find the highest rate that the server sustains: loadgen capacity",
+		results.ShortOffered: "run again with a lower " + rateFlag(rec) + ", or let loadgen capacity find the highest one",
 	}[status]
 }
 

@@ -259,6 +259,7 @@ func TestAComparisonWarnsOfItsOwnMoveOnlyIfItStallsForLong(t *testing.T) {
 		rec := migrated()
 		rec.Diagnosis = &results.Diagnosis{Causes: []results.LatencyCause{ownMove}}
 		rec.Diagnosis.Causes[0].LongestMillis = millis
+		rec.Started = rec.Started.AddDate(0, 0, 1)
 		c, err := compare.Compare([]compare.Side{{Name: "a", Runs: []compare.Run{{Record: rec}}}, {Name: "b", Runs: []compare.Run{{Record: migrated()}}}}, compare.Options{})
 		if err != nil || !strings.Contains(strings.Join(c.Notices.Texts(), " "), "MIGRATE") {
 			t.Fatalf("want the notice in JSON: %v", err)
@@ -274,5 +275,16 @@ func TestNoiseIsAFootnoteOrAWarning(t *testing.T) {
 	warning := tables.SlicesDisturbed.New("other processes took CPUs")
 	if runHeadline(noisy()).concerns(warning) || !runHeadline(migrated()).concerns(warning) {
 		t.Error("want the warning only without the footnote")
+	}
+}
+
+func TestABacklogIsExplainedOnceAndMayBeTheNetworks(t *testing.T) {
+	rec := full()
+	rec.Target.Launched = false
+	rec.Totals.OpsPerSec /= 2
+	assess.Fill(rec)
+	text := strings.Join(strings.Fields(summary(t, rec, Options{})), " ")
+	if strings.Count(text, "the server or the network did not keep up") != 1 {
+		t.Error(text)
 	}
 }

@@ -34,12 +34,26 @@ func (h *headline) verdictSection(rec *results.Record, reasons int) human.Sectio
 	}
 	s := human.Section{ID: sectionVerdict, Role: human.Answer, Gap: true, Notes: append(human.Say(errorsLine(rec)), verdict...)}
 	if reasons > 0 {
-		s.Notes = append(s.Notes, reasonLines(rec, reasons)...)
+		s.Notes = append(s.Notes, reasonLines(h.referToFootnotes(rec), reasons)...)
 	}
 	if unchecked != "" {
 		s.Notes = append(s.Notes, human.Remark(unchecked))
 	}
 	return s
+}
+
+// referToFootnotes replaces the reasons that a summary has as a footnote by its mark.
+func (h *headline) referToFootnotes(rec *results.Record) *results.Record {
+	short := *rec
+	short.Verdict.Reasons = lists.Map(rec.Verdict.Reasons, func(reason string) string {
+		for _, f := range h.footnotes {
+			if h.columns[0].brief && strings.Contains(f.line().Text, reason) {
+				return "see " + f.mark
+			}
+		}
+		return reason
+	})
+	return &short
 }
 
 // splitUnchecked takes from a run's reasons the last, if it says what the verdict could not check.

@@ -11,6 +11,7 @@ import (
 var (
 	CPUStolen           = notice.Define("cpu_stolen", notice.Warning)
 	SlicesDisturbed     = notice.Define("slices_disturbed", notice.Warning)
+	OthersKeysOpen      = notice.Define("others_keys_in_open_slot", notice.Warning)
 	VerdictNoise        = notice.Define("verdict_noise", notice.Warning)
 	SlowRequests        = notice.Define("slow_requests", notice.Warning, notice.Latency...)
 	SystemFailed        = notice.Define("system_failed", notice.Error)
@@ -55,6 +56,3 @@ func ForScreen(all notice.List, rows int) notice.List {
 func Renewed(derived, stored notice.List) notice.List {
 	return notice.Merge(derived, stored.Where(func(n notice.Notice) bool { return !slices.ContainsFunc(derived, n.Same) }))
 }
-
-// OpenSlotsEffect ends the warning of open slots. A summary leaves it out, since the run has announced it.
-const OpenSlotsEffect = ": other clients' scripts and multi-key commands may have got TRYAGAIN, which the run's errors do not count"

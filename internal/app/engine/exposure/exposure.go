@@ -16,10 +16,7 @@ import (
 	"slotbench/targets"
 )
 
-var (
-	slotWillBeOpen = notice.Define("slot_will_be_open", notice.Warning)
-	othersKeysOpen = notice.Define("others_keys_in_open_slot", notice.Warning)
-)
+var slotWillBeOpen = notice.Define("slot_will_be_open", notice.Warning)
 
 // Migration is a planned move of slots.
 type Migration struct {
@@ -104,6 +101,7 @@ func (e Exposure) Outcome(moved []targets.Moved) notice.List {
 		return nil
 	}
 	which := fmt.Sprintf("slot %d (%s)", longest.Slot, human.Counted(e.keys[longest.Slot], "key"))
-	return notice.List{othersKeysOpen.Newf("existing keys were in open slots for %s in all, and %s was open for %s at a time"+tables.OpenSlotsEffect,
-		human.Seconds(total.Seconds()), which, human.Seconds(longest.Took.Seconds()))}
+	return notice.List{tables.OthersKeysOpen.Newf("existing keys were in open slots for %s, up to %s at a time: %s was open longest, and "+
+		"other clients' scripts and multi-key commands may have got TRYAGAIN, which the run's errors do not count",
+		human.Seconds(total.Seconds()), human.Seconds(longest.Took.Seconds()), which)}
 }

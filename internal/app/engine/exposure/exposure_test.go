@@ -54,7 +54,7 @@ func TestOnlySlotsWithKeysCountAndEachGroupOnce(t *testing.T) {
 	}
 	e := survey(t, targets.KeyByKey, true, 0, 1, 2)
 	moved := []targets.Moved{open(0, 0, 9), open(1, 10, 2), open(2, 10, 2), open(1, 20, 1)}
-	if said := strings.Join(e.Outcome(moved).Texts(), ""); !strings.Contains(said, "3.00 s in all, and slot 2 (2,000 keys) was open for 2.00 s") {
+	if said := strings.Join(e.Outcome(moved).Texts(), ""); !strings.Contains(said, "3.00 s, up to 2.00 s at a time: slot 2 (2,000 keys)") {
 		t.Error(said)
 	}
 	if said := e.Outcome(moved[:1]); said != nil {

@@ -33,7 +33,7 @@ var limitTexts = []limitText{
 	{ByHistory, "An existing server keeps the memory of earlier points, so use --primary memory.key for %s",
 		"includes the memory of earlier points: use --primary memory.key"},
 	{ByCores, "This machine's cores limited %s", "limited by this machine's cores, not by the server"},
-	{assess.ByBacklog, "The server did not keep up with the rate at %s", "the server did not keep up with the rate"},
+	{assess.ByBacklog, "The replies did not keep up with the rate at %s", "the replies did not keep up with the rate"},
 	{assess.ByStall, "The closed loop stalled at %s", "the closed loop stalled, which hides latency: give a --rate"},
 	{assess.ByMethod, "The runs could not measure it exactly at %s", "the runs could not measure it exactly"},
 }

@@ -111,7 +111,7 @@ func (p *Plan) judge(r *results.Result) (why string, byErrors bool) {
 	case r.Pacing != nil && r.Pacing.Sent < r.Pacing.Offered:
 		return fmt.Sprintf("%d of %d scheduled requests were sent", r.Pacing.Sent, r.Pacing.Offered), false
 	case assess.FellBehind(&results.Record{Totals: r.Totals, Pacing: r.Pacing, Intervals: r.Intervals}):
-		return "the server did not keep up", false
+		return "a backlog grew", false
 	}
 	for _, o := range p.Objectives {
 		micros := o.Of(t.Response)
