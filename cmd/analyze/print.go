@@ -155,8 +155,15 @@ func (p *program) print(o outputFlags, r report.Report) error {
 		p.sayNotices(r.Head().Notices.Serious()...)
 	}
 	p.notices = nil
+	namesPage := o.folder != "" && style.Height > 1
+	if namesPage {
+		style.Height--
+	}
 	if err := errors.Join(o.save(all), all.Write(p.stdout, o.format, style)); err != nil {
 		return fmt.Errorf("write the report: %w", err)
+	}
+	if namesPage {
+		fmt.Fprintln(p.stdout, "Report:", human.Clean(filepath.Join(o.folder, o.name+".html")))
 	}
 	return nil
 }

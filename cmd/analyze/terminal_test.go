@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -80,4 +81,17 @@ func TestSummariesFitTheScreen(t *testing.T) {
 		expect(t, append(args, "new.rdb", "--details"))
 	}
 	expectOnScreen(t, []string{"plan", "new.rdb", "--nodes", "3", "--add", "1", "--out", "report"})
+}
+
+func TestASummaryEndsWithThePageInItsFolder(t *testing.T) {
+	dir := t.TempDir()
+	list := filepath.Join(dir, "keys.txt")
+	if err := os.WriteFile(list, []byte("a\nb\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, shown := inTerminal(t, "keys", list, "--out", dir)
+	_, page, _ := strings.Cut(shown, "\nReport: ")
+	if _, err := os.Stat(strings.TrimSpace(page)); err != nil {
+		t.Errorf("%v:\n%s", err, shown)
+	}
 }
