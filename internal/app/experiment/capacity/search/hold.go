@@ -19,15 +19,17 @@ const HoldTrials = 10
 // hold tries the rate of a finding with long loads. If the target does not hold
 // it, hold replaces the finding by the highest rate that it does hold, and the
 // interval by the range from there to the lowest rate that failed.
-func hold(ctx context.Context, f *results.CapacityFinding, resolution float64, holds func(context.Context, float64) (bool, error)) error {
+func hold(ctx context.Context, f *results.CapacityFinding, resolution float64, holds func(context.Context, float64) (bool, error)) (err error) {
 	if f.PerSec == 0 {
 		return nil
 	}
 	s := newSearch(f.PerSec, 1+resolution, resolution)
 	for rate, ok := s.next(); ok; rate, ok = s.next() {
-		passed, err := holds(ctx, rate)
-		if err != nil || passed && math.IsInf(s.failed, 1) {
+		var passed bool
+		if passed, err = holds(ctx, rate); (err != nil || passed) && math.IsInf(s.failed, 1) {
 			return err
+		} else if err != nil {
+			break
 		}
 		s.tell(rate, passed)
 		s.factor *= s.factor // holds take long, so the steps grow
@@ -37,7 +39,10 @@ func hold(ctx context.Context, f *results.CapacityFinding, resolution float64, h
 	f.Low = s.passed
 	f.High = s.failed
 	f.Confidence = 0
-	return nil
+	if err != nil && s.passed == 0 { // the searches are refuted, and no rate is known
+		*f = results.CapacityFinding{Searches: []float64{}}
+	}
+	return err
 }
 
 // holdAll holds the findings of all searches, and adds the holds to the trials.

@@ -41,3 +41,21 @@ func TestHoldReturnsItsError(t *testing.T) {
 		t.Errorf("%v, %+v", err, f)
 	}
 }
+
+func TestAnInterruptionKeepsNoRateThatHasFailed(t *testing.T) {
+	for _, outcomes := range [][]bool{{false}, {false, false, true}} {
+		f, held := results.CapacityFinding{PerSec: 1000, Searches: []float64{1000}}, 0.0
+		err := hold(t.Context(), &f, 0.05, func(_ context.Context, rate float64) (passed bool, _ error) {
+			if len(outcomes) == 0 {
+				return false, errPlanned
+			}
+			if passed, outcomes = outcomes[0], outcomes[1:]; passed {
+				held = rate
+			}
+			return passed, nil
+		})
+		if !errors.Is(err, errPlanned) || f.PerSec != held || (len(f.Searches) > 0) != (held > 0) {
+			t.Errorf("%g was held: %v, %+v", held, err, f)
+		}
+	}
+}
