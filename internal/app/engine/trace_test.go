@@ -13,8 +13,11 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/fake"
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/results"
+	"slotbench/targets"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
@@ -169,6 +172,34 @@ func TestATrialBeginsWhenItsTTLsExpectIt(t *testing.T) {
 		defer end()
 		if late := load.Start.Sub(time.Unix(0, r.trace.Options().StartNanos)); late.Abs() > time.Millisecond || r.preparedIn < 2*readerLead {
 			t.Errorf("the load is %s late, after a preparation of %s", late, r.preparedIn)
+		}
+	})
+}
+
+// patientDriver fails a load that gives up its last requests before they time out.
+type patientDriver struct{ targets.Driver }
+
+func (d patientDriver) Run(ctx context.Context, load request.Load) (request.Tally, error) {
+	if load.DrainNanos < int64(DefaultTimeout) {
+		return request.Tally{}, fmt.Errorf("a drain of %d ns", load.DrainNanos)
+	}
+	return d.Driver.Run(ctx, load)
+}
+
+func TestTheKeysOfALogWaitForASlowServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		plan, _ := tracePlan(t, "1.000000 [0 a:1] \"SET\" \"k\" \"v\"\n", func(o *replay.Options) { o.Survey, _ = replay.NewSurvey(t.Context(), *o) })
+		s, err := Open(t.Context(), *plan, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close(t.Context())
+		s.e.Hooks.NewDriver = func(topology *slot.Topology, role Role) (targets.Driver, error) {
+			d, err := plan.Hooks.NewDriver(topology, role)
+			return patientDriver{d}, err
+		}
+		if err := s.e.traffic.(*replayed).removeLogKeys(t.Context()); err != nil {
+			t.Error(err)
 		}
 	})
 }

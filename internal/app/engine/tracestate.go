@@ -149,6 +149,7 @@ func (r *replayed) sendAside(ctx context.Context, name string, total int64, t *r
 	count := sinks.NewCounter(1)
 	load := request.Load{
 		Streams: streamspec.TraceStreams(t), Recorded: true, Connections: 1, Pipeline: preloadConnections * preloadPipeline, Sink: count,
+		DrainNanos: int64(time.Hour), // the timeout of the requests is the only limit
 	}
 	if perSec := r.statement.PerSec; perSec > 0 {
 		load.Streams[0].Schedule = r.workload.Schedule(workloads.Constant, 0, 1, perSec)
