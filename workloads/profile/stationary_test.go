@@ -229,3 +229,15 @@ func TestFitWarnsOfDrift(t *testing.T) {
 		}
 	}
 }
+
+func TestFitWarnsThatItKeepsFinishedJobs(t *testing.T) {
+	for last, warns := range map[string]bool{"DEL": true, "GET": false} {
+		var lines []string
+		for i := range 300 {
+			lines = append(lines, fmt.Sprintf("SET job:%d x; GET job:%[1]d; %s job:%[1]d", i, last))
+		}
+		if f, _ := fitTo(t, lines...); f.notices.Has(dataDrifts) != warns {
+			t.Errorf("%s: %v", last, f.notices)
+		}
+	}
+}

@@ -132,9 +132,14 @@ func (f *Fitted) holdsIntegers(family int) bool {
 func (f *Fitted) addLoggedFamily(u *usage, s Shape, scale float64) {
 	seen, bySlot := map[string]bool{}, make([]uint32, slot.DefaultCount)
 	keyBytes, read := 0, false
+	const fewDeleted = 100 // their memory does not matter
+	deleted := map[string]bool{}
 	for _, r := range u.requests {
 		for _, k := range r.keys {
 			read = read || (!r.write && k.exists)
+			if k.exists && r.calling("DEL", "UNLINK") && len(r.calls) == 1 {
+				deleted[k.text] = true
+			}
 			if !seen[k.text] {
 				seen[k.text] = true
 				bySlot[slot.Of([]byte(k.text))]++
@@ -153,6 +158,10 @@ func (f *Fitted) addLoggedFamily(u *usage, s Shape, scale float64) {
 		f.shapes[u.family] = []shapeRow{{Shape: u.writtenShape(int64(len(seen)))}}
 		in.Shapes = formatRows(f.shapes[u.family])
 		in.Preload = new(read && !u.pattern.sketches)
+	}
+	if left := len(seen) - len(deleted); len(deleted) > fewDeleted && float64(len(seen)) > notableDrift*float64(left) {
+		f.notices.Add(dataDrifts.Newf("family %s keeps all its %d logged keys, of which the application deleted %d, so it takes more memory; "+
+			"loadgen replay sends the log itself", name, len(seen), len(deleted)).About(name))
 	}
 	f.Spec.Keys += int64(math.Ceil(*in.Share * scale))
 	f.Spec.Families = append(f.Spec.Families, in)
