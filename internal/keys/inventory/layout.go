@@ -188,7 +188,7 @@ func (v *Inventory) inferredLayout(saves []*Save, nodesOf func([]*Save) []slot.N
 		v.Notices.Add(Missing(gaps))
 	}
 	even := slot.Even(slot.DefaultCount, t.Nodes)
-	if len(gaps) == 0 && len(order) < len(saves) && areTaggedNodes(saves) { // the empty nodes have slots too
+	if len(gaps) == 0 && len(order) < len(saves) && fitEvenCluster(saves) { // the empty nodes have slots too
 		held, _ := holders(order, even)
 		placed := filtered(saves, func(s *Save) bool { return s.keys == 0 })
 		for i, node := range held {

@@ -69,7 +69,7 @@ func (v *Inventory) FindNodesInRows(nodesIn func(path string) *RowNodes) {
 	byName := map[string]*Save{}
 	shard := func(name string) *Save {
 		if byName[name] == nil {
-			byName[name] = &Save{naming: naming{name: name}}
+			byName[name] = &Save{naming: naming{name: name}, census: census{bySlot: make([]uint32, slot.DefaultCount)}}
 			shards = append(shards, byName[name])
 		}
 		return byName[name]
@@ -128,9 +128,6 @@ func holdersAgree(holders []*Save, names []string, owners *slot.Topology) bool {
 func (s *Save) claim(at slot.Slot, holders []*Save) bool {
 	if holders[at] != nil {
 		return holders[at] == s
-	}
-	if s.bySlot == nil {
-		s.bySlot = make([]uint32, slot.DefaultCount)
 	}
 	holders[at] = s
 	s.bySlot[at] = 1

@@ -51,6 +51,11 @@ func areTaggedNodes(saves []*Save) bool {
 	if len(saves) < leastNodes || slices.ContainsFunc(saves, func(s *Save) bool { return s.damaged || s.keys < keysPerTag*uint64(s.used.count) }) {
 		return false
 	}
+	return fitEvenCluster(saves)
+}
+
+// fitEvenCluster reports whether each save has only keys of its own node, if all have equal ranges of slots.
+func fitEvenCluster(saves []*Save) bool {
 	_, atHome := holders(saves, slot.Even(slot.DefaultCount, make([]slot.Node, len(saves))))
 	return atHome > 0 && atHome == lists.SumOf(saves, func(s *Save) uint64 { return s.keys })
 }
