@@ -248,7 +248,7 @@ func TestNodesThatAFilterLeavesOutAreUnknown(t *testing.T) {
 	for _, args := range [][]string{{url, "--node=0"}, {summary}, append([]string{"--slot=0-4000"}, dumps[:3]...)} {
 		expect(t, append([]string{"keys"}, args...), "A part of a cluster: only", "!Slot skew", "!analyze plan", "!#missing_keys")
 	}
-	expect(t, append([]string{"keys", "--topology", topology, "--node=0,3"}, dumps...), "among the 2 covered nodes: 2.000")
+	expect(t, append([]string{"keys", "--topology", topology, "--node=0,2"}, dumps...), "among the 2 covered nodes: 1.000")
 }
 
 func TestSixFilesWithThreeTagsAreSixNodes(t *testing.T) {

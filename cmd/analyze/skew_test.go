@@ -87,7 +87,7 @@ func TestTheReportBeginsWithTheSlotSkew(t *testing.T) {
 		"--nodes 3,6": "Slot skew: 2.000 and 4.000 by bytes, on 3 and 6 assumed nodes.\n",
 		"--nodes 1":   "3 keys take",
 		"--format csv-table": "node,keys,memory_bytes,requests,cpu_us,load_share,skew_ratio,nodes,slots,ranges,metric,topology_assumed,cause," +
-			"largest,largest_share,filter\n0,1,400,1,,0.6666667,2,3,5461,0-5460,bytes,true,the key b,,,\n1,1,100,1,,0.1666667,0.5,3,5462,5461-10922,bytes,true,,",
+			"largest,largest_share,filter,covered_slots\n0,1,400,1,,0.6666667,2,3,5461,0-5460,bytes,true,the key b,,,,\n1,1,100,1,,0.1666667,0.5,3,5462,5461-10922,bytes,true,,",
 	} {
 		if _, stdout, stderr := analyze(t, keys, strings.Fields("keys - "+flags)...); !strings.HasPrefix(stdout, want) {
 			t.Errorf("%q: got %.400q %s, want %q", flags, stdout, stderr, want)

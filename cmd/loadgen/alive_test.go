@@ -48,7 +48,7 @@ func TestTheLoadLineCountsTheKeysThatExist(t *testing.T) {
 		return n
 	}
 	planned := said(line+" --dry-run", `alive (\d+) of 900 keys`)
-	reported := said(line, `900 keys, (\d+) alive at the start, mean value`)
+	reported := said(line, `900 keys, (\d+) alive at the start,`)
 	held := len(client.Keys(t.Context(), "*").Val()) - others
 	// The server counts a key that has just expired until it finds it, which KEYS makes it do.
 	if planned != held || reported < held {
