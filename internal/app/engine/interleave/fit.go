@@ -136,7 +136,7 @@ func (f *sliceFit) judge(last bool) (worst *TooShort) {
 }
 
 // slow finds a system whose usual answer takes too much of a slice. In a closed
-// loop, the usual overrun is about one response time. An open loop needs no
+// loop, the usual overrun is up to one response time. An open loop needs no
 // such test, since its requests do not wait for answers.
 func (f *sliceFit) slow(s *sideFit) *TooShort {
 	if !s.closed || len(s.ends) < fewSlices {
@@ -149,7 +149,7 @@ func (f *sliceFit) slow(s *sideFit) *TooShort {
 	if quickEnough || mayBeNoise {
 		return nil
 	}
-	return &TooShort{Reason: "takes about " + roughly(usual) + " to answer", Needs: manyDelays * usual}
+	return &TooShort{Reason: "takes " + roughly(usual) + " or more to answer", Needs: manyDelays * usual}
 }
 
 func (s *sideFit) usualOverrun() time.Duration {
