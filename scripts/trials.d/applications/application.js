@@ -38,10 +38,11 @@ const kinds = {
     const store = new Store({ client });
     const session = { cookie: {}, text };
     await fill((i) => store.set(`${i}`, session));
+    let requests = 0; // SETs come evenly, since the meter sees only parts of a replay
     return async () => {
       const id = `${pick(KEYS)}`;
       await store.get(id);
-      await (Math.random() < 0.1 ? store.set(id, session) : store.touch(id, session));
+      await (++requests % 10 === 0 ? store.set(id, session) : store.touch(id, session));
     };
   },
   async bullmq(connection) {
