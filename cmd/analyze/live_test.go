@@ -381,7 +381,7 @@ func TestAHotNodeLeadsToAPlan(t *testing.T) {
 		return append([]string{command, url, "--monitor", "1m"}, more...)
 	}
 	for _, test := range []struct{ args, texts []string }{
-		{with("keys"), []string{"- The hash tag {mail} puts 80.0 % of the ops", "!- The hash tag {hooks}", "!- The hot key", "analyze balance"}},
+		{with("keys"), []string{"- {mail} has 80.0 % of the ops", "!- {hooks}", "!- The hot key", "analyze balance"}},
 		{with("keys", "--format", "html"), []string{"Operations by slot", "the hash tag {mail}", ">Nodes</h2>"}},
 		{with("top"), []string{"Keys by ops", "q:{mail}:0"}},
 		{with("plan", "--format", "json"), []string{`"keys":510,`, `"ops":2500,`, `"balanced_by":["ops"]`}},

@@ -33,7 +33,7 @@ type Slots struct {
 	Nodes   []SlotOwner
 	Joined  int    // how many of the last Nodes got their slots only by the migration, and so have no bar
 	Fullest int    // the index of the node that is highlighted
-	Cause   string // of its load, in a few words; only a terminal shows it, instead of Finding
+	Cause   string // of its load, in a few words; only Text shows it, instead of Finding
 	// Planned says that the nodes have Before and Fair. Otherwise they are compared with their mean.
 	Planned bool
 }

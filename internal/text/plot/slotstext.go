@@ -42,14 +42,11 @@ func (c Slots) Text(style human.Style) []string {
 	listed := c.listed(maxRows, textExtremes)
 	table := c.textTable(listed, maxTextName)
 
-	// The cause follows the bar, if need be instead of the loads. A long one gets the next line.
-	beside, below := "", ""
-	if cause := human.Clean(c.Cause); cause != "" {
-		beside = "  " + cause
-		if table.without(loadColumn).width()+minNodeBar+displaywidth.String(beside) > width {
-			beside = ""
-			below = "└ " + cut(cause, width-3)
-		}
+	// The cause follows the bar if it fits, if need be instead of the loads. On a screen, the
+	// report's first line is in view and names it.
+	beside := "  " + human.Clean(c.Cause)
+	if c.Cause == "" || style.Height > 0 || table.without(loadColumn).width()+minNodeBar+displaywidth.String(beside) > width {
+		beside = ""
 	}
 	room := width - displaywidth.String(beside)
 	table = c.fitted(table, listed, room-minNodeBar)
@@ -68,9 +65,6 @@ func (c Slots) Text(style human.Style) []string {
 			continue
 		}
 		lines = append(lines, figures+paint(style, fullestColour, bar)+beside)
-		if below != "" {
-			lines = append(lines, strings.Repeat(" ", min(table.width(), width-displaywidth.String(below)))+below)
-		}
 	}
 	return lists.Map(lines, func(line string) string { return strings.TrimRight(line, " ") })
 }

@@ -20,8 +20,7 @@ type advice struct {
 	Share float64 `json:"share"`
 	Text  string  `json:"text"`
 
-	// If these are set, a terminal shows them in place of Text: the aside last, and only if there is room.
-	brief, aside string
+	brief string // if set, a terminal shows it in place of Text
 }
 
 // The report gives at most maxAdvice pieces of advice. The other constants are
@@ -114,14 +113,12 @@ func (r *Report) adviseTag(by keyset.Measure) bool {
 	if len(r.ByNodes) > 0 {
 		node += " of " + human.Count(r.nodeCount)
 	}
-	share := report.Share(a.first.Load, by.Of(r.Keys, r.Bytes, r.Ops))
-	fact := fmt.Sprintf("The hash tag %s puts %s of the %s into one slot", a.first.Name, human.Percent(share), a.By)
-	effect := fmt.Sprintf("the slot skew would be %s, not %s.", human.Ratio(a.without), human.Ratio(a.MaxOverMean))
-	r.suggest(a.first.Name, (a.MaxOverMean-a.without)/float64(len(r.Nodes)), "%s, on node %s. Without such tags, %s", fact, node, effect)
-	if by == r.focus && len(r.ByNodes) == 0 { // the first line of the report names the node
-		added := &r.Advice[len(r.Advice)-1]
-		added.brief = fact + "."
-		added.aside = fmt.Sprintf("Without tags such as %s, %s", a.first.Name, effect)
+	share := human.Percent(report.Share(a.first.Load, by.Of(r.Keys, r.Bytes, r.Ops))) + " of the " + a.By
+	r.suggest(a.first.Name, (a.MaxOverMean-a.without)/float64(len(r.Nodes)),
+		"The hash tag %s puts %s into one slot, on node %s. Without such tags, the slot skew would be %s, not %s.",
+		a.first.Name, share, node, human.Ratio(a.without), human.Ratio(a.MaxOverMean))
+	if by == r.focus && len(r.ByNodes) == 0 { // the first line of the report says the rest
+		r.Advice[len(r.Advice)-1].brief = fmt.Sprintf("%s has %s. Slot skew without such tags: %s.", a.first.Name, share, human.Ratio(a.without))
 	}
 	return true
 }

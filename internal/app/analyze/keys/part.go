@@ -71,7 +71,7 @@ func (r *Report) hasSkew(size sizeReport) bool { return r.covered == nil || len(
 // partLead takes the place of the cluster's slot skew.
 func (r *Report) partLead() []human.Line {
 	lines := []string{fmt.Sprintf("A part of a cluster: %s.", r.covered)}
-	if r.Partial || r.picksSlots {
+	if r.Partial || r.picksSlots || r.Notices.Has(keyset.MissingKeys) { // that warning has the advice
 		lines[0] = fmt.Sprintf("A part of a cluster: only the slots %s were read.", r.CoveredSlots)
 	}
 	if skew := r.Skew.leading(r.focus); len(r.Nodes) > 1 && len(r.ByNodes) == 0 {

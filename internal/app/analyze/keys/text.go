@@ -187,14 +187,8 @@ func (r *Report) adviceSections() []human.Section {
 	const title = "Findings"
 	items := lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) })
 	sections := []human.Section{{Only: human.OffTerminal, Title: title, Lead: items}}
-	texts := lists.Map(r.Advice, func(a advice) string { return cmp.Or(a.brief, a.Text) })
-	for _, a := range r.Advice {
-		if a.aside != "" {
-			texts = append(texts, a.aside)
-		}
-	}
-	for i, text := range texts {
-		s := human.Section{Only: human.OnTerminal, Role: human.Detail, Lead: []human.Line{human.Item(text)}}
+	for i, a := range r.Advice {
+		s := human.Section{Only: human.OnTerminal, Role: human.Detail, Lead: []human.Line{human.Item(cmp.Or(a.brief, a.Text))}}
 		if i == 0 {
 			s.Title = title
 			s.Role = human.Body
@@ -240,8 +234,12 @@ func (r *Report) balanceSection() human.Section {
 			if n.MaxOverMean == 0 {
 				continue // the logged commands deleted every key, so there is no load
 			}
+			cause := size.causes(n.measure).causeCell()
+			if r.leadHasEveryCause() {
+				cause.Text = ""
+			}
 			t.Put(count(size.Count), human.Text("metric", n.by), human.Text("node", size.Nodes[n.Fullest].name()),
-				human.Value("skew_ratio", n.MaxOverMean, human.Ratio), chanceCell(n.BandLow, n.BandHigh), size.causes(n.measure).causeCell())
+				human.Value("skew_ratio", n.MaxOverMean, human.Ratio), chanceCell(n.BandLow, n.BandHigh), cause)
 		}
 	}
 	if effort.StandsOut(r.Efforts) {
@@ -252,6 +250,18 @@ func (r *Report) balanceSection() human.Section {
 	}
 	s.Table = t.WithoutEmpty()
 	return s
+}
+
+// leadHasEveryCause reports whether the cause in the report's first line is that of all measures.
+func (r *Report) leadHasEveryCause() bool {
+	if len(r.ByNodes) > 0 || r.covered != nil || effort.StandsOut(r.Efforts) {
+		return false
+	}
+	own, causes := r.ownSize(), map[string]bool{}
+	for _, n := range r.Skew.known() {
+		causes[own.causes(n.measure).causeCell().Text] = true
+	}
+	return len(causes) == 1
 }
 
 // chanceCell returns the band of random hashing, which is unknown if high is 0.

@@ -1,9 +1,11 @@
 package keys
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
 )
 
@@ -15,5 +17,19 @@ func TestAShortScreenKeepsTheFirstFindings(t *testing.T) {
 		if err := doc.Terminal(&out, human.Style{Height: height}); err != nil || out.String() != "Findings\n"+want {
 			t.Errorf("%d rows: %q, %v", height, out.String(), err)
 		}
+	}
+}
+
+func TestTheTableOfSkewsHasCausesOnlyIfTheyDiffer(t *testing.T) {
+	k := evenKeys().addGroups("{t%d}", 1, 1, 900)
+	hasCauses := func() bool {
+		return slices.Contains(k.report(t, keyset.Options{}).balanceSection().Table.Heads(), "because of")
+	}
+	if hasCauses() {
+		t.Error("the table repeats the one cause")
+	}
+	k.add(k.name("big%d", 0), 1e7, 1)
+	if !hasCauses() {
+		t.Error("the table hides that keys and bytes have different causes")
 	}
 }
