@@ -3,7 +3,9 @@ package report
 import (
 	"io"
 	"slices"
+	"strings"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results/compare"
@@ -25,8 +27,12 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	if o.Path != "" {
 		closing = tables.Closing(o.Path, o.Page)
 	}
-	return writeScreen(w, h.screenNotices(comparisonNotices(c)), o, func(room squeeze) *human.Document {
-		answer := []human.Section{h.section(o.Width, room), h.hints(), {Gap: true, Notes: h.conclusions(c)}, gate.Section(c.Gates)}
+	conclusions := h.conclusions(c)
+	warnings := h.screenNotices(comparisonNotices(c)).Where(func(n notice.Notice) bool {
+		return !slices.ContainsFunc(conclusions, func(l human.Line) bool { return strings.Contains(l.Text, n.Text) })
+	})
+	return writeScreen(w, warnings, o, func(room squeeze) *human.Document {
+		answer := []human.Section{h.section(o.Width, room), h.hints(), {Gap: true, Notes: conclusions}, gate.Section(c.Gates)}
 		return &human.Document{Sections: slices.Concat(answer, departuresOfSides(c, true), []human.Section{among}), Closing: closing}
 	})
 }

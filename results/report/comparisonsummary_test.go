@@ -56,3 +56,19 @@ func TestRepairScriptIsNotWrapped(t *testing.T) {
 		}
 	}
 }
+
+func TestNoWarningRepeatsTheConclusion(t *testing.T) {
+	sides := []compare.Side{contender("a", 8, 1), contender("b", 8, 1)}
+	sides[1].Runs[0].Record.DroppedStallMillis = 60_000
+	c, err := compare.Compare(sides, compare.Options{Seed: 1, Primary: metricNamed("p99")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := ComparisonSummary(&out, c, Options{}); err != nil {
+		t.Fatal(err)
+	}
+	if text := out.String(); !strings.Contains(text, "No conclusion") || strings.Count(text, "stalled") != 1 {
+		t.Errorf("want the stall once, in the conclusion:\n%s", text)
+	}
+}

@@ -46,7 +46,7 @@ func TestHeadlineCells(t *testing.T) {
 		{"* loadgen had no CPU time left", all{clientBound}},
 		{"peak throughput|40,070 ops/s|–", all{full(), attached()}},
 		{"throughput|–|20,010 ops/s", all{full(), attached()}},
-		{"with|50 clients, pipeline 1|50 clients, pipeline 1", all{full(), changed(full, func(r *results.Record) { r.Config.GivenConnections = true })}},
+		{"with|50 clients, pipeline 1|8 clients, pipeline 1", all{full(), changed(full, func(r *results.Record) { r.Config.Connections = 8 })}},
 		{"migration time|421 ms|needs --migrate", all{full(), existing}},
 		{"p99 latency|807 µs*|807 µs", all{full(), existing}},
 		{"migration time|FAILED", all{nothing()}},
@@ -208,5 +208,26 @@ func TestOnlyALaunchedServerIsCalledTheLimit(t *testing.T) {
 		if got := runHeadline(rec).columns[0].remark("capacity"); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestClosedLoopsNameTheirLoadOnceAndShowTheirTraffic(t *testing.T) {
+	distant := func(bytesEach int64, limit string) *results.Record {
+		return changed(saturated, func(r *results.Record) {
+			r.Target.Launched = false
+			r.Config.GivenConnections = true
+			r.Totals.BytesIn = (bytesEach - 50) * r.Totals.Requests
+			r.Totals.LimitedBy = limit
+			r.Totals.BytesOut = 50 * r.Totals.Requests
+		})
+	}
+	h := runsHeadline([]*results.Record{distant(1000, results.LimitedByServer), distant(100, results.LimitedByConnections)})
+	table := strings.Join(headlineLines(h), "\n")
+	const want = "traffic|20.0 MB/s|2.00 MB/s\nlimited by|server or network|connections"
+	if !strings.Contains(table, want) || strings.Contains(table, "with|") || strings.Contains(table, "measured at") {
+		t.Errorf("want rows for the traffic and its limit, and none for the load:\n%s", table)
+	}
+	if load := h.conditions(withoutConditions)[0].Text; !strings.Contains(load, "clients, pipeline") || !strings.Contains(load, "closed loop") {
+		t.Errorf("the shortest screen says only %q", load)
 	}
 }

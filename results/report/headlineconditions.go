@@ -32,6 +32,9 @@ func (h *headline) conditions(room squeeze) []human.Line {
 		traits = []trait{workloadTraits[0], mixText, keysText, aliveText, clientsAndPipeline}
 	}
 	load := "Load: " + cmp.Or(h.sharedText(traits...), human.None)
+	if h.all(closedLoop) && !h.isOneRun() { // whose remark says it
+		load = clauses(load, "closed loop")
+	}
 	switch c := h.comparison; {
 	case c == nil:
 	case len(c.Sides) == 1:
@@ -90,8 +93,6 @@ func listed(parts []string, separator string) string {
 // rateChoice says how the rate of all systems came about, or returns "".
 func (h *headline) rateChoice() string {
 	switch {
-	case h.all(closedLoop) && !h.isOneRun(): // a remark says it
-		return "closed loop"
 	case !h.all(assess.RateIsChosen):
 		return ""
 	case !h.all(func(rec *results.Record) bool { return rec.Config.RatePerSec == h.columns[0].first().Config.RatePerSec }):

@@ -79,6 +79,9 @@ func (h *headline) notesOn(c *column, f assess.Figure) []*footnote {
 		own = h.note(notice.Code(why.Cause), "", "", causeNotes[why.Cause])
 	case f.Metric == "pause" && f.Kind == assess.AtMost: // one text for all resolutions
 		own = h.note(why.Code, f.Metric, "", "no pause showed at this resolution (--pause-probes)")
+	case why.Cause == assess.ByStall && len(h.columns) > 1 && closedLoop(c.first()): // one text for all lengths
+		own = h.note(why.Code, "", "", "too low: the closed loop sent nothing during a stall; measure with --rate")
+		own.quotes = append(own.quotes, why)
 	case why.Brief != "": // the ≥ in the cell says the rest
 		own = h.note("lower_bound", why.Brief, "", why.Brief)
 		own.quotes = append(own.quotes, why)

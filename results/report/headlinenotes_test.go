@@ -149,3 +149,14 @@ func TestAddressesOfOneCluster(t *testing.T) {
 		t.Errorf("got:\n%s", got)
 	}
 }
+
+func TestStallsOfAnyLengthShareAFootnote(t *testing.T) {
+	h := runsHeadline([]*results.Record{saturated(), saturated()})
+	var note *footnote
+	for i, text := range []string{"stalled for 1 s", "stalled for 2 s"} {
+		note = h.notesOn(h.columns[i], assess.Figure{Metric: "p99", Reason: assess.Caveat{Code: "stalled", Cause: assess.ByStall, Text: text}})[0]
+	}
+	if line := note.line().Text; strings.Count(line, "stall") != 1 {
+		t.Errorf("the footnote is %q", line)
+	}
+}

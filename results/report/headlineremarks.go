@@ -1,8 +1,10 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -32,11 +34,11 @@ func (c *column) remark(metric string) string {
 	case metric == "lost-writes" && outage != nil && c.figure(metric).Kind != assess.AtLeast:
 		return writesText(outage)
 	case metric == "capacity":
-		return clauses(c.limitText(metric, rec.Probe.LimitedBy), c.spreadText())
+		return clauses(c.limitText(), c.spreadText())
 	case metric == "outside.throughput":
 		return clauses(c.remark("throughput"), "whole run: "+c.figure("throughput").String())
 	case metric == "throughput" && closedLoop(rec):
-		return clauses("closed loop", c.limitText(metric, rec.Totals.LimitedBy))
+		return clauses("closed loop", c.limitText())
 	case metric == "throughput" && hasTargetRate(rec) && len(rec.Phases) > 0:
 		return "of a mean target rate of " + human.Ops(rec.Pacing.OfferedPerSec)
 	case metric == "throughput" && hasTargetRate(rec):
@@ -70,21 +72,41 @@ func (c *column) intervalText(metric string) string {
 	return fmt.Sprintf("95 %% interval %s … %s", gate.Format(f.Interval.Low, f.Unit), gate.Format(f.Interval.High, f.Unit))
 }
 
-// limitText returns the traffic of a closed loop, and what limited it unless a footnote doubts its figure.
-func (c *column) limitText(metric, limit string) string {
-	rec := c.first()
-	var clients, traffic string
-	if rec.Config.GivenConnections {
-		clients = "with " + clientsAndPipeline(rec)
+// unpaced returns the throughput without a rate limit: that of a closed loop, or else the peak.
+func (c *column) unpaced() assess.Figure {
+	if closedLoop(c.first()) {
+		return c.figure("throughput")
 	}
-	// The search for the peak counts no bytes, but sends the same mix as the measurement.
-	if t, f := rec.Totals, c.figure(metric); t.BytesIn > 0 && t.Requests > 0 && f.IsShown() {
-		traffic = gate.Format(f.Value*float64(t.BytesIn+t.BytesOut)/float64(t.Requests), gate.BytesPerSecond)
+	return c.figure("capacity")
+}
+
+// limitText returns the traffic at that throughput, and its limit.
+func (c *column) limitText() string {
+	if c.limit() == "" {
+		return c.trafficText()
 	}
-	if limit == "" || c.figure(metric).Why != "" {
-		return clauses(clients, traffic)
+	return clauses(c.trafficText(), "limited by "+c.limit())
+}
+
+// limit says what limited that throughput. It returns "" if the runs disagree, or a footnote doubts the figure.
+func (c *column) limit() string {
+	limits := slices.Compact(lists.Map(c.records, func(rec *results.Record) string {
+		return cmp.Or(rec.Totals.LimitedBy, orZero(rec.Probe).LimitedBy)
+	}))
+	if len(limits) != 1 || limits[0] == "" || c.unpaced().Why != "" {
+		return ""
 	}
-	return clauses(clients, traffic, "limited by "+tables.Limit(limit, rec.Target))
+	return tables.Limit(limits[0], c.first().Target)
+}
+
+// trafficText returns the bytes a second at that throughput, or "". The search for the peak counts
+// no bytes, but sends the same mix as the measurement.
+func (c *column) trafficText() string {
+	t, f := c.first().Totals, c.unpaced()
+	if t.BytesIn == 0 || t.Requests == 0 || !f.IsShown() {
+		return ""
+	}
+	return gate.Format(f.Value*float64(t.BytesIn+t.BytesOut)/float64(t.Requests), gate.BytesPerSecond)
 }
 
 // spreadText says how far the probe of another run may differ, if that is known.
@@ -110,7 +132,7 @@ func peakDigits(p *results.Phase) int {
 func (c *column) latencyLoadText() string {
 	switch rec := c.first(); {
 	case closedLoop(rec):
-		return "at saturation; for less, set " + rateFlag(rec)
+		return "at this throughput; for less, set " + rateFlag(rec)
 	case !hasTargetRate(rec):
 		return ""
 	case rec.Pacing.Postponed > 0:

@@ -52,7 +52,10 @@ func (h *headline) allRows() []row {
 			}
 			return pair != nil && orZero(pair.Change(m.Name)).Outcome == compare.Worse
 		}
-		if slices.ContainsFunc(h.columns, isWorse) && !hasRow(rows, m.Name) && !isPeak {
+		// In a closed loop, a request hardly waits before it is sent.
+		percentile, isService := strings.CutPrefix(m.Name, "service.")
+		repeats := isService && !h.inSheet && h.all(closedLoop) && hasRow(rows, percentile)
+		if slices.ContainsFunc(h.columns, isWorse) && !hasRow(rows, m.Name) && !isPeak && !repeats {
 			rows = append(rows, h.furtherRow(m.Name).as(worseRow))
 		}
 	}
@@ -136,11 +139,17 @@ func (h *headline) throughputRows() []row {
 		}
 		each.cells[i].text = strings.TrimSuffix(each.cells[i].text, "/s")
 	}
-	var with row
-	if h.shared(clientsAndPipeline) == "" || !h.all(func(rec *results.Record) bool { return !rec.Config.GivenConnections }) {
+	var with, traffic, limit row
+	if !h.inSheet && !h.all(func(rec *results.Record) bool { return rec.Target.Launched }) { // a network may be the limit
+		traffic = h.counts("  traffic", func(c *column) cell { return cell{text: c.trafficText()} })
+		limit = h.counts("  limited by", func(c *column) cell {
+			return cell{text: strings.NewReplacer("the ", "", " ", softBreak).Replace(c.limit())}
+		})
+	}
+	if h.shared(clientsAndPipeline) == "" || (h.inSheet && !h.all(func(rec *results.Record) bool { return !rec.Config.GivenConnections })) {
 		with = h.words("  with", "clients", func(c *column) string { return strings.Replace(clientsAndPipeline(c.first()), ", ", ","+softBreak, 1) })
 	}
-	return []row{peak, own, with, used, each}
+	return []row{peak, own, traffic, limit, with, used, each}
 }
 
 // hasOwnRate reports whether a system's throughput is not a rate that loadgen chose.
@@ -193,13 +202,13 @@ func (h *headline) wholeRunTitle(metric string) string {
 
 // rateRow returns the load under which the latencies were measured.
 func (h *headline) rateRow() row {
-	if h.shared(givenRateText) != "" { // the line above the table has it
+	if h.shared(givenRateText) != "" || (h.all(closedLoop) && !h.inSheet) { // the line above the table has it
 		return row{}
 	}
 	return h.counts("  measured at", func(c *column) cell {
 		switch rate := c.counts.RatePerSec; {
 		case closedLoop(c.first()):
-			return wordsCell("measured_at", "saturation")
+			return cell{text: "no rate limit", values: wordsCell("measured_at", "saturation").values}
 		case rate > 0:
 			return cell{text: human.Ops(rate), values: []human.Field{valueOf("target_rate_ops_per_s", rate)}}
 		}
@@ -330,16 +339,17 @@ func (c *column) redirectKinds() (kinds cell) {
 
 // duringRow returns the p99 during events, or their slowest request if they were too short for one.
 func (h *headline) duringRow() row {
-	r := h.figures("during.p99")
+	r, advice := h.figures("during.p99"), "move more slots, or raise --rate"
 	for _, rec := range h.records() {
 		if slices.ContainsFunc(rec.Events, func(e results.Event) bool { return migrationOf(rec, e) == nil }) {
 			r.title = "p99 in events"
+			advice = "raise --rate"
 		}
 	}
 	for i, c := range h.columns {
 		if slowest := c.slowest(); r.cells[i].text == "" && slowest.Known {
 			r.cells[i].add("max "+slowest.String(), tables.FigureField(slowest))
-			h.qualify(&r.cells[i], "no_p99", "too few requests for a p99: move more slots, or raise --rate")
+			h.qualify(&r.cells[i], "no_p99", "too few requests for a p99: "+advice)
 		} else if c.side != nil && len(orZero(c.side.Figure(r.metric)).Values) < c.side.Runs {
 			h.qualify(&r.cells[i], "some_runs", "only from the runs whose event had enough requests")
 		}

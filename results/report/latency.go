@@ -31,7 +31,7 @@ func latencySection(rec *results.Record) human.Section {
 	}
 	title := "Latency (response: from the scheduled send time; service: from the actual one)"
 	if closedLoop(rec) {
-		title = "Latency at saturation (response: from when a client was free)"
+		title = "Latency in a closed loop (response: from when a client was free)"
 	}
 	return human.Section{ID: sectionLatency, Title: title, Table: t}
 }

@@ -13,7 +13,6 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
 	"slotbench/results"
 	"slotbench/results/assess"
@@ -85,7 +84,7 @@ func (s *series) pilot(ctx context.Context, side int) (*results.Record, error) {
 
 // chooseRate gives all sides one rate, because latencies are comparable only then.
 func (s *series) chooseRate(pilots []*results.Record) {
-	rate, least := math.Inf(1), math.Inf(1)
+	rate := math.Inf(1)
 	for _, i := range s.active() {
 		pilot := pilots[i]
 		peak := pilot.Totals.OpsPerSec
@@ -97,10 +96,8 @@ func (s *series) chooseRate(pilots []*results.Record) {
 		if s.SparesCrowdedMachine {
 			share = engine.ShareOfPeak(pilot)
 		}
-		least = min(least, peak)
 		rate = min(rate, max(1, math.Floor(share*peak)))
 	}
-	s.progress.Say("target rate of all runs: %s, %.0f %% of the lowest peak throughput in the trial runs", human.Ops(rate), 100*rate/least)
 	for i, setup := range s.setups {
 		if setup.ProbesRate() {
 			s.common[i].PerSec = rate
