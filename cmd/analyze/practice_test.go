@@ -92,11 +92,11 @@ func TestTheManualFindsWhatWasPlanted(t *testing.T) {
 	findings := map[string][]string{
 		"keys": {
 			`(30,00\d|29,99\d) keys`, // a session may have expired
-			`(?m)^- The hash tag ` + name["heavy hash tag"],
+			`(?m)^Slot skew: .* the hash tag ` + name["heavy hash tag"],
 			`(?m)^- The big key ` + name["big key"],
 			`3,000 keys ` + name["no TTL"] + ` never expire`,
 		},
-		"keys --monitor":    {`(?m)^- The hot key ` + hotKey, `of ops(?s:.*)█[^\n]* the key ` + name["hot key"]},
+		"keys --monitor":    {`(?m)^- The hot key ` + hotKey, `by requests, .* the key ` + name["hot key"]},
 		"top":               {`key\n[^\n]* 25,000 +zset[^\n]*` + name["big key"]},
 		"top --monitor":     {`key\n[^\n]*` + name["hot key"]},
 		"balance":           {moves, `slot skew by bytes .* is 1\.[2-9]`},
