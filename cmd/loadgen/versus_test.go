@@ -78,7 +78,7 @@ func TestVersus(t *testing.T) {
 }
 
 // TestVersusPilots compares systems without giving a rate. All sides must get
-// the same rate.
+// the same rate, which is half of the simulated peak.
 func TestVersusPilots(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -89,7 +89,7 @@ func TestVersusPilots(t *testing.T) {
 			rates = append(rates, rec.Config.RatePerSec)
 		}
 	}
-	if len(rates) != 2 || rates[0] != rates[1] || rates[0] <= 0 || !strings.Contains(p.stderr.String(), "50 % of the lowest peak throughput") {
+	if len(rates) != 2 || rates[0] != rates[1] || rates[0] != 5000 {
 		t.Errorf("rates %v:\n%s", rates, p.stderr.String())
 	}
 }
