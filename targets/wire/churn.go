@@ -62,7 +62,7 @@ func (c *core) admit(now int64) {
 			return
 		}
 		if c.closed {
-			c.release(int32(c.admitted), now)
+			c.rest(int32(c.admitted), c.firstWait(c.admitted), now)
 		}
 	}
 	c.admitAt = math.MaxInt64

@@ -55,6 +55,9 @@ loop, each client makes a batch, and makes the next one when all of it has ended
 as nothing unusual happens, the requests of a batch for one node travel as a bundle
 (bundle.go), which needs a fifth of the memory.
 
+A client may wait between its requests (waits.go). In both loops, a reply can make another
+request due: the next step of an iteration, or the write after a miss (iteration.go).
+
 In a replay, the recording says which client sends a request (recorded.go).
 
 If a node cannot be reached, only the other nodes can say who owns its slots now.
@@ -64,6 +67,7 @@ detour.go describes how waiting requests are used to ask them.
 
   - Each request has exactly one recorded outcome. core.pending counts the requests
     that have none yet, and a phase ends only after it has given one to each of them.
+    A step that its iteration does not reach is no request.
   - A request goes to the node that owns its slot, or to a replica that the load has
     chosen for reads, and never to the connection that happens to be free.
   - The driver never changes the order in which a stream makes its requests.

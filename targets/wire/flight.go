@@ -7,24 +7,25 @@ import "slotbench/internal/load/request"
 // a redirect.
 type flight struct {
 	request.Request
-	next     *flight
-	page     *page  // page that holds the request's bytes; nil: they have their own memory
-	client   int32  // closed loop: the client that sends it
-	node     int16  // its destination, as an index of core.nodes
-	hops     uint8  // number of redirects that it has followed
-	asking   bool   // ASKING must precede it
-	detour   bool   // sent to another node, because its own node cannot be reached; see detour.go
-	returned bool   // redirected back to its own node after that had been unreachable for NodeFailAfter
-	skip     bool   // the next reply on its connection belongs to ASKING
-	started  bool   // some of its bytes were written before
-	joins    bool   // recorded load: see request.Sender
-	answers  uint16 // number of replies so far, if the request has several
+	next      *flight
+	iteration *iteration // nil unless it is the pending request of one
+	page      *page      // page that holds the request's bytes; nil: they have their own memory
+	client    int32      // closed loop: the client that sends it
+	node      int16      // its destination, as an index of core.nodes
+	hops      uint8      // number of redirects that it has followed
+	asking    bool       // ASKING must precede it
+	detour    bool       // sent to another node, because its own node cannot be reached; see detour.go
+	returned  bool       // redirected back to its own node after that had been unreachable for NodeFailAfter
+	skip      bool       // the next reply on its connection belongs to ASKING
+	started   bool       // some of its bytes were written before
+	joins     bool       // recorded load: see request.Sender
+	answers   uint16     // number of replies so far, if the request has several
 }
 
 // The size of a flight, which counts toward the queue limit, and allocation
 // sizes.
 const (
-	flightBytes = 176
+	flightBytes = 192
 	frameBytes  = 88 // initial memory for a request's bytes in an open loop
 	slabFlights = 128
 	// keptFlights is the largest number of unused flights that a worker
@@ -96,6 +97,8 @@ type flightPool struct {
 	pages *pages // nil in an open loop
 	idle  *flight
 	len   int
+
+	iterations []*iteration // unused ones
 }
 
 // prepare prepares the pool for a phase. If the kind of loop changes, it
@@ -121,6 +124,7 @@ func (p *flightPool) take() *flight {
 	p.len--
 	f.Outcome, f.Form = request.Outcome{Node: -1}, nil
 	f.hops, f.answers = 0, 0
+	f.iteration = nil
 	f.asking, f.detour, f.returned, f.skip, f.started = false, false, false, false, false
 	if p.pages != nil {
 		f.Frame = p.pages.room()
@@ -162,6 +166,18 @@ func (p *flightPool) put(f *flight) {
 	p.idle = f
 	p.len++
 }
+
+func (p *flightPool) takeIteration() *iteration {
+	last := len(p.iterations) - 1
+	if last < 0 {
+		return new(iteration)
+	}
+	it := p.iterations[last]
+	p.iterations = p.iterations[:last]
+	return it
+}
+
+func (p *flightPool) putIteration(it *iteration) { p.iterations = append(p.iterations, it) }
 
 // trim discards the unused flights if a phase needed an unusual number of them.
 func (p *flightPool) trim() {

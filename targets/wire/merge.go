@@ -3,18 +3,12 @@ package wire
 import "math"
 
 // merge puts the requests of a worker's streams in the order of their due
-// times. It is a heap. Requests with the same due time are ordered by stream
-// index.
+// times.
 type merge struct {
-	heap    []scheduled
+	heap    timetable
 	streams []stream
 	nanos   int64 // length of the phase; requests that are due later are not sent; 0: no limit
 	slip    int64 // is added to all due times; only a capped load has one
-}
-
-type scheduled struct {
-	due    int64
-	stream int32
 }
 
 func (m *merge) begin(streams []stream, nanos int64) {
@@ -22,11 +16,8 @@ func (m *merge) begin(streams []stream, nanos int64) {
 	m.slip = 0
 	for i := range streams {
 		if streams[i].left > 0 {
-			m.heap = append(m.heap, scheduled{streams[i].Schedule.Next(), int32(i)})
+			m.heap.push(scheduled{streams[i].Schedule.Next(), int32(i)})
 		}
-	}
-	for i := len(m.heap)/2 - 1; i >= 0; i-- {
-		m.sink(i)
 	}
 	m.cut()
 }
@@ -74,12 +65,12 @@ func (m *merge) next(now int64) (s *stream, due int64, ok bool) {
 func (m *merge) advance() {
 	s := &m.streams[m.heap[0].stream]
 	s.left--
-	if s.left == 0 {
+	if s.left <= 0 { // the last iteration may exceed the limit
 		m.drop()
 		return
 	}
 	m.heap[0].due = s.Schedule.Next()
-	m.sink(0)
+	m.heap.sink()
 	m.cut()
 }
 
@@ -87,40 +78,12 @@ func (m *merge) advance() {
 // request ready.
 func (m *merge) again() {
 	m.heap[0].due = m.streams[m.heap[0].stream].Schedule.Next()
-	m.sink(0)
+	m.heap.sink()
 	m.cut()
 }
 
 // drop removes the first stream, which has ended.
 func (m *merge) drop() {
-	last := len(m.heap) - 1
-	m.heap[0] = m.heap[last]
-	m.heap = m.heap[:last]
-	if last > 0 {
-		m.sink(0)
-	}
+	m.heap.pop()
 	m.cut()
-}
-
-func (a scheduled) before(b scheduled) bool {
-	return a.due < b.due || (a.due == b.due && a.stream < b.stream)
-}
-
-// sink moves an element of the heap down until the heap is in order.
-func (m *merge) sink(i int) {
-	h := m.heap
-	for {
-		child := 2*i + 1
-		if child >= len(h) {
-			return
-		}
-		if child+1 < len(h) && h[child+1].before(h[child]) {
-			child++
-		}
-		if !h[child].before(h[i]) {
-			return
-		}
-		h[i], h[child] = h[child], h[i]
-		i = child
-	}
 }

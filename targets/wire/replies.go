@@ -65,9 +65,10 @@ func (c *core) beforeWait(f *flight, reply *resp.Reply) {
 	c.inspector.Inspect(&f.Request, reply.Raw)
 	if reply.Kind == resp.Null {
 		f.Status = request.Miss
-		return
+	} else {
+		c.checkContent(f, reply)
 	}
-	c.checkContent(f, reply)
+	c.checkExpected(f, reply)
 }
 
 // checkReplicas marks a write as failed if the reply to its WAIT shows that too

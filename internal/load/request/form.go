@@ -6,8 +6,8 @@ import (
 	"slotbench/internal/redis/resp"
 )
 
-// Form describes requests that consist of several commands or whose answer is
-// checked. Requests of the same kind share a Form, which never changes. Only a joined request
+// Form describes requests that consist of several commands, whose answer is checked, or that
+// belong to an iteration. Requests of the same kind share a Form, which never changes. Only a joined request
 // has one of its own.
 type Form struct {
 	// Answers is the number of answers to the frame, at least 1. The last one
@@ -29,6 +29,8 @@ type Form struct {
 	// Pieces, if not 0, is the number of pieces of the recorded request to which the frame
 	// belongs. They have the same Stream, Seq and Op.
 	Pieces int
+	// Step is nil unless the request is a step of an iteration. Only the wire driver follows it.
+	Step *Step
 
 	joined []Request // see Request.Pieces
 }

@@ -106,6 +106,9 @@ type Outcome struct {
 	Done      int64   // when the answer was complete, or when the driver gave up
 	BytesIn   int32   // size of the answer
 	Lookups   Lookups // the keys that the request read
+
+	// Iteration is nil outside iterations. It belongs to the driver, and is valid during Sink.Record.
+	Iteration *Iteration
 }
 
 // Redirected reports whether the request was sent more than once, because of a
@@ -159,6 +162,7 @@ type Sink interface {
 type Stream struct {
 	Source   Source
 	Schedule Schedule
+	Waits    Waits // of a closed loop; nil: none. Only the wire driver follows them.
 }
 
 // Load describes the load of one phase to a driver.
@@ -257,7 +261,8 @@ type Tally struct {
 	// WaitBytesOut and WaitBytesIn are the sizes of the requests in Waits, and of their replies.
 	WaitBytesOut, WaitBytesIn int64
 	// Limited is true if each client stopped after its share of a number of requests.
-	// Load.NoteLimits sets it.
+	// Load.NoteLimits sets it, except for clients with a wait time: their requests in flight
+	// do not show how many of them are still active.
 	Limited bool
 }
 
@@ -268,7 +273,8 @@ func (l *Load) Closed() bool { return len(l.Streams) > 0 && l.Streams[0].Schedul
 // closed loop offers its load for the whole duration, also while all of its clients
 // wait for replies.
 func (l *Load) NoteLimits(t *Tally) {
-	t.Limited = l.Requests > 0 || l.Nanos == 0
+	waits := l.Closed() && l.Streams[0].Waits != nil
+	t.Limited = (l.Requests > 0 || l.Nanos == 0) && !waits
 	if l.Closed() {
 		t.End = max(t.End, min(t.Origin+l.Nanos, t.DrainEnd))
 	}

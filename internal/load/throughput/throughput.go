@@ -27,11 +27,14 @@ const (
 // Flow counts the requests of a load by when they were due and when they ended.
 // The zero value is empty. It has a fixed size, and never allocates.
 type Flow struct {
+	// Dispersion is as in results.Iterations, if requests arrive in groups.
+	Dispersion float64
+
 	due, succeeded, failed series
 	fastest                int64 // shortest response time of a successful request; 0: none
 }
 
-// Add counts n requests with the same timestamps.
+// Add counts n requests with the same timestamps. All steps of an iteration are due with the first.
 func (f *Flow) Add(due, done, n int64, succeeded bool) {
 	f.due.add(due, n)
 	if !succeeded {
@@ -169,7 +172,7 @@ func (f *Flow) openWindow(origin, end int64) Window {
 	middle := backlog(origin + (end-origin)/2)
 	final := backlog(end)
 	w := Window{Nanos: end - origin}
-	if final-middle > growthDeviations*math.Sqrt(final+middle) {
+	if final-middle > growthDeviations*math.Sqrt(max(1, f.Dispersion)*(final+middle)) {
 		w.Late = f.succeeded.total - int64(math.Round(f.succeeded.upTo(end+f.fastest)))
 	}
 	return w

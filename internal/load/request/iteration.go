@@ -1,0 +1,96 @@
+package request
+
+import "slotbench/internal/redis/keyspec"
+
+// An iteration is a series of requests, its steps, of which each is sent after the reply to the
+// one before. No step depends on the content of a reply. So a driver takes all steps from the
+// Source when the iteration begins, with consecutive calls of Next, and the stream is the same
+// whatever the servers answer. A Source never ends within an iteration, and a Schedule has one
+// due time for all of it.
+
+// Step describes a request as a part of an iteration.
+type Step struct {
+	Iteration int // index of the iteration's name in the workload
+	Remaining int // number of steps after this one
+	// Expects reports whether a reply, which may be null, is one that the step expects. It must
+	// not keep its arguments. If it is nil, every reply but an error is expected.
+	Expects func(r *Request, raw []byte) bool
+	// Expectation says for an error message which step this is, and what it expects.
+	Expectation string
+}
+
+// Step returns the request's part in an iteration, or nil if it has none.
+func (r *Request) Step() *Step {
+	if r.Form == nil {
+		return nil
+	}
+	return r.Form.Step
+}
+
+// HasNextStep reports whether the next request of its Source belongs to the same iteration.
+func (r *Request) HasNextStep() bool {
+	step := r.Step()
+	return step != nil && step.Remaining > 0
+}
+
+// MarkUnexpected fails a request that has succeeded with a reply which its step does not expect.
+// The server has run it, so its hits and misses still count.
+func (r *Request) MarkUnexpected() {
+	switch {
+	case r.Lookups != 0, r.Write:
+	case r.Status == Miss:
+		r.Lookups = NewLookups(keyspec.Found{Misses: 1})
+	default:
+		r.Lookups = NewLookups(keyspec.Found{Hits: 1})
+	}
+	r.Status = Failed
+	r.Err = ClassUnexpected
+}
+
+// Iteration is the progress of an iteration, up to the end of its latest request. It holds no
+// timestamps, so a sink may shift those of the request.
+type Iteration struct {
+	Name       int   // as Step.Iteration
+	Steps      int   // number of all its steps
+	Reached    int   // number of steps that have ended
+	Nanos      int64 // from when the first step was due
+	Redirected bool  // one of its requests was redirected
+	// Ended is true if the latest request was the last one, or has failed. The iteration
+	// has the status of that request.
+	Ended bool
+	// SlowestAt is the value that Nanos had when the slowest request was due.
+	SlowestAt int64
+
+	slowestNanos int64
+}
+
+// NewIteration returns the progress of the iteration that begins with a step.
+func NewIteration(first *Step) Iteration {
+	return Iteration{Name: first.Iteration, Steps: 1 + first.Remaining}
+}
+
+// Add adds a request that has ended: a step, or the write after a step's miss. It must have been
+// due when the request before it ended. more says whether another request is planned after it.
+func (it *Iteration) Add(r *Request, more bool) {
+	if r.Step() != nil {
+		it.Reached++
+	}
+	took := r.ResponseNanos()
+	if took > it.slowestNanos {
+		it.slowestNanos = took
+		it.SlowestAt = it.Nanos
+	}
+	it.Nanos += took
+	it.Redirected = it.Redirected || r.Redirected()
+	it.Ended = !more || !r.Status.Succeeded()
+	r.Iteration = it
+}
+
+// Arrival returns when the load offered a request that has ended: the due time of its
+// iteration, or else its own.
+func (r *Request) Arrival() int64 {
+	if r.Iteration == nil {
+		return r.Due
+	}
+	return r.Done - r.Iteration.Nanos
+}
