@@ -111,4 +111,6 @@ type CapacityTrial struct {
 
 	Copies int    `json:"copies,omitempty" csv:"-"`  // of recorded traffic
 	SpedUp string `json:"sped_up,omitempty" csv:"-"` // why there were not enough of them for the recorded speed
+
+	Iterations *Latency `json:"iteration_us,omitempty" csv:"-"` // their durations; nil if the workload has none
 }

@@ -223,6 +223,7 @@ func (c *codec) shard(s *shard) {
 		}
 		c.redirects(&segment.redirects)
 	}
+	c.iterations(s)
 	c.redirects(&s.redirects)
 	c.dist(s.redirect)
 	c.slots(&s.slots)

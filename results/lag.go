@@ -21,3 +21,12 @@ const MaxBusyShare = 0.9
 // CPUWaitsPerRequest is how often a request can wait for a CPU: when it is sent,
 // served and received.
 const CPUWaitsPerRequest = 3
+
+// Lag returns how late the load generator began to send its requests. It returns nil for a closed
+// loop without a wait time, in which no clock makes a request due.
+func (r *Record) Lag() *Latency {
+	if r.Pacing != nil {
+		return &r.Pacing.Error
+	}
+	return r.Totals.WakeLag
+}

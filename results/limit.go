@@ -10,7 +10,8 @@ const (
 	LimitedByServer = "server" // requests queued there, or on the way
 	LimitedByClient = "client" // the load generator had no CPU time left
 	// LimitedByEither says that nothing told a short queue from uneven round trips.
-	LimitedByEither = "server or connections"
+	LimitedByEither   = "server or connections"
+	LimitedByWaitTime = "wait_time" // the clients' own waits
 )
 
 // ProbeStep is one of the short closed loops that precede the probe.

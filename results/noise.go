@@ -196,9 +196,9 @@ func (r *Record) LeastLatency(l Latency, of func(Latency) float64) float64 {
 	case hasQuiet:
 		least = quiet
 	case r.Disturber() == "":
-	case r.Pacing == nil: // a closed loop sends nothing while it waits, so few requests notice
+	case r.Lag() == nil: // a closed loop sends nothing while it waits, so few requests notice
 		least = value * r.speedLeft()
-	case r.waits().others == 0 && of(r.Pacing.Error) <= LagLimitMicros(value):
+	case r.waits().others == 0 && of(*r.Lag()) <= LagLimitMicros(value):
 		// The host and a quota stop the load too. It was on time, so their waits were short.
 		least = value * r.speedLeft()
 	default: // the requests that were due during a wait may be all of the slowest
@@ -213,7 +213,7 @@ func (r *Record) distance(l Latency) float64 {
 	switch {
 	case l.Min <= shortWaitMicros || (r.Pacing != nil && r.Totals.Late > 0):
 		return 0
-	case r.Pacing == nil:
+	case r.Lag() == nil:
 		return l.Min * r.speedLeft()
 	}
 	return l.Min
@@ -238,9 +238,9 @@ func (r *Record) speedLeft() float64 {
 // heavyDelay returns how many µs heavy noise may have added to a percentile.
 func (r *Record) heavyDelay(of func(Latency) float64) float64 {
 	switch taken := r.TakenShare(); {
-	case taken < heavilyTakenShare && r.Pacing != nil: // the load's lag is a sample of the waits
-		return CPUWaitsPerRequest * of(r.Pacing.Error)
-	case r.Pacing == nil && of(ranks) > ranks.P99 && r.Disturber() == DisturbedByOthers: // its queue is never longer than usual
+	case taken < heavilyTakenShare && r.Lag() != nil: // the load's lag is a sample of the waits
+		return CPUWaitsPerRequest * of(*r.Lag())
+	case r.Lag() == nil && of(ranks) > ranks.P99 && r.Disturber() == DisturbedByOthers: // its queue is never longer than usual
 		return r.Totals.Response.P99 + CPUWaitsPerRequest*rareWaitMicros
 	case taken >= OverloadedShare || r.Environment.OwnCPUs >= lightCPUs: // a queue may have grown
 		return math.Inf(1)

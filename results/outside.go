@@ -94,6 +94,9 @@ func (w *windows) assignRedirected(segments []*segmentShard) {
 			segment.redirects = Redirects{}
 		}
 		cmp.Or(cause, segment).response.merge(segment.redirected)
+		if segment.iterations != nil {
+			cmp.Or(cause, segment).iterations.merge(segment.redirectedIterations)
+		}
 	}
 }
 

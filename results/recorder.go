@@ -25,6 +25,8 @@ type RecorderOptions struct {
 	Moments       Moments       // reports which periods were disturbed; may be nil
 	Fills         bool          // the last operation writes keys after cache misses: its requests are left out of the totals
 	PlainSeries   bool          // the time series gets no histograms and no operations, which take long to encode
+	Waits         bool          // the clients of a closed loop have a wait time, so their lag is measured
+	Iterations    []string      // names of the workload's iterations; without them, only the requests are recorded
 }
 
 // Defaults and limits of a Recorder.
@@ -106,6 +108,7 @@ func (r *Recorder) Record(worker int, q *request.Request) {
 	s := r.shards[worker]
 	if r.isFill(q.Op) {
 		s.ops[q.Op].fill(q)
+		r.recordIteration(s, q)
 		return
 	}
 	s.requests++
@@ -127,6 +130,10 @@ func (r *Recorder) Record(worker int, q *request.Request) {
 	r.settle(s)
 	s.pending.begin(q)
 	s.pending.add(q)
+	if q.Iteration != nil {
+		r.settle(s) // the iteration changes with its next step
+		r.recordIteration(s, q)
+	}
 	if q.Moved > 0 {
 		if sink := r.moved.Load(); sink != nil {
 			(*sink).Record(worker, q)
@@ -164,7 +171,7 @@ func (r *Recorder) settle(s *shard) {
 		s.nextInterval(&r.series, q)
 	}
 	s.bytesOut, s.bytesIn = s.bytesOut+s.pending.bytesOut, s.bytesIn+s.pending.bytesIn
-	s.flow.Add(q.Due, q.Done, n, q.Status.Succeeded())
+	s.flow.Add(q.Arrival(), q.Done, n, q.Status.Succeeded())
 	op := &s.ops[q.Op]
 	op.requests += n
 	op.bytesOut += s.pending.bytesOut
@@ -202,6 +209,9 @@ func (r *Recorder) settle(s *shard) {
 		s.answered(q, n)
 	case request.Failed:
 		if !q.Unreached() {
+			if q.Err == request.ClassUnexpected {
+				s.read(segment, lookedUp(q.Lookups, n))
+			}
 			s.failed(op, q, n)
 			return
 		}
@@ -251,7 +261,7 @@ func (a *requestGroup) accepts(q *request.Request) bool {
 	f := &a.q
 	return a.n > 0 && q.Done == f.Done && q.Due == f.Due && q.Written == f.Written && q.Ready == f.Ready &&
 		q.Op == f.Op && q.Status == f.Status && q.Node == f.Node && q.Write == f.Write &&
-		q.Lookups == f.Lookups && q.Err == f.Err && !q.Redirected() && !f.Redirected()
+		q.Lookups == f.Lookups && q.Err == f.Err && !q.Redirected() && !f.Redirected() && q.Iteration == nil
 }
 
 func (a *requestGroup) begin(q *request.Request) {

@@ -117,6 +117,7 @@ type extent struct {
 
 // extent returns the extent of the load whose records are in m.
 func (r *Recorder) extent(m *shard, t request.Tally) extent {
+	m.flow.Dispersion = m.dispersion()
 	w := m.flow.Window(t, r.options.Closed)
 	var stall *float64
 	switch {
@@ -174,6 +175,9 @@ func (s *shard) add(from *shard) {
 	}
 	for i := range from.ops {
 		s.ops[i].merge(&from.ops[i])
+	}
+	for i := range from.iterations {
+		s.iterations[i].merge(&from.iterations[i])
 	}
 	s.grow(len(from.nodes))
 	for i := range from.nodes {
@@ -245,12 +249,16 @@ func (r *Recorder) totals(m *shard, e extent) Totals {
 		OpsPerSec:      e.perSecond(m.requests - m.errors),
 		BytesOut:       m.bytesOut,
 		BytesIn:        m.bytesIn,
-		AtSaturation:   r.options.Closed,
+		AtSaturation:   r.options.Closed && !r.options.Waits,
 		Response:       response.latency(),
 		Service:        service.latency(),
 		ResponseHDR:    response.hdr(),
 		ServiceHDR:     service.hdr(),
 		HistogramRange: histogramRange,
+	}
+	t.Iterations = r.iterations(m, t.RateSeconds())
+	if r.options.Waits {
+		t.WakeLag = new(m.pacing.lag.latency())
 	}
 	if !r.options.HideRedirects {
 		t.Redirects, t.Redirected, t.RedirectedHDR = new(m.redirects), new(m.redirect.latency()), m.redirect.hdr()

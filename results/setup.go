@@ -1,5 +1,10 @@
 package results
 
+import (
+	"math"
+	"time"
+)
+
 // The parts of a record that say what was measured, where, and how.
 
 // Config is the effective configuration with its defaults filled in, so that the
@@ -61,6 +66,26 @@ type Config struct {
 	CoresShared string `json:"cores_shared,omitempty" csv:"-"`
 	// TotalMemoryBytes is the value of --total-memory, or 0.
 	TotalMemoryBytes int64 `json:"total_memory_bytes,omitempty" csv:"-"`
+	// WaitTime is nil unless the clients of a closed loop waited between their requests.
+	WaitTime *WaitTime `json:"wait_time,omitempty" csv:"-"`
+}
+
+// WaitTime is the range of the time for which a client waited after each operation.
+type WaitTime struct {
+	MinSeconds float64 `json:"min_seconds"`
+	MaxSeconds float64 `json:"max_seconds"`
+}
+
+// String returns the value of --wait-time, which is 0s for nil.
+func (w *WaitTime) String() string {
+	text := func(seconds float64) string { return time.Duration(math.Round(1e9 * seconds)).String() }
+	switch {
+	case w == nil:
+		return text(0)
+	case w.MinSeconds == w.MaxSeconds:
+		return text(w.MinSeconds)
+	}
+	return text(w.MinSeconds) + "-" + text(w.MaxSeconds)
 }
 
 // Flag is a flag that the user gave, without passwords and tokens.

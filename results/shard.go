@@ -29,12 +29,13 @@ type shard struct {
 	flow              throughput.Flow
 	kinds             map[string]int64
 	ops               []opShard
+	iterations        []iterationShard
 	nodes             []nodeShard
 	segments          []*segmentShard
 	redirects         Redirects
 	redirect          *dist
 	slots             slotAccounts // requests, by the slot that clients compute
-	pacing            *pacingShard // nil in a closed loop
+	pacing            *pacingShard // nil in a closed loop without a wait time
 	calm              *calmShard   // nil without RecorderOptions.Moments
 
 	tags     *tagSketch
@@ -77,6 +78,8 @@ type segmentShard struct {
 	redirects Redirects
 	// redirected holds the response times of redirected requests, until assignRedirected.
 	redirected *dist
+	// These two are the same for the durations of iterations. They are nil if the workload has none.
+	iterations, redirectedIterations *dist
 }
 
 // pacingShard holds the delays from when requests were due until they were
@@ -95,6 +98,9 @@ func newShard(o *RecorderOptions, worker int) *shard {
 		spanEnd:  math.MinInt64,
 		calm:     newCalmShard(o.Moments),
 	}
+	for range o.Iterations {
+		s.iterations = append(s.iterations, iterationShard{duration: newDist()})
+	}
 	// Allocate the segments now. Otherwise a worker would allocate them
 	// exactly when a migration begins, and so delay requests.
 	s.segment(2 * o.Windows)
@@ -102,7 +108,7 @@ func newShard(o *RecorderOptions, worker int) *shard {
 		s.ops = append(s.ops, opShard{response: newDist(), service: newDist()})
 	}
 	s.grow(o.Nodes)
-	if !o.Closed {
+	if !o.Closed || o.Waits {
 		s.pacing = &pacingShard{lag: newCoarseDist(), wait: newCoarseDist()}
 	}
 	if o.TagsOneIn > 0 {
@@ -112,7 +118,14 @@ func newShard(o *RecorderOptions, worker int) *shard {
 	return s
 }
 
-func newSegment() *segmentShard { return &segmentShard{response: newDist(), redirected: newDist()} }
+func newSegment(withIterations bool) *segmentShard {
+	s := &segmentShard{response: newDist(), redirected: newDist()}
+	if withIterations {
+		s.iterations = newDist()
+		s.redirectedIterations = newDist()
+	}
+	return s
+}
 
 // grow makes room for the given number of nodes.
 func (s *shard) grow(nodes int) {
@@ -127,7 +140,7 @@ func (s *shard) grow(nodes int) {
 
 func (s *shard) segment(i int) *segmentShard {
 	for i >= len(s.segments) {
-		s.segments = append(s.segments, newSegment())
+		s.segments = append(s.segments, newSegment(len(s.iterations) > 0))
 	}
 	return s.segments[i]
 }
@@ -255,7 +268,11 @@ func (p *pacingShard) record(q *request.Request, n int64) (lag int64) {
 	// A worker may start on a request before it is due. That does not
 	// count as a negative lag.
 	lag = max(0, ready-q.Due)
-	p.lag.record(lag, n)
+	if q.Iteration != nil && q.Iteration.Reached > 1 {
+		lag = noLag // a reply made it due, so it can't be late
+	} else {
+		p.lag.record(lag, n)
+	}
 	if written == 0 {
 		p.unsent += n
 		written = q.Done

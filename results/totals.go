@@ -18,7 +18,7 @@ type Totals struct {
 	AtLeast        int64            `json:"at_least"`    // requests in Response.Count that ended without a reply; their response times are lower bounds
 	BytesOut       int64            `json:"bytes_out"`
 	BytesIn        int64            `json:"bytes_in"`
-	AtSaturation   bool             `json:"at_saturation"` // closed loop: the latencies are those of a saturated system
+	AtSaturation   bool             `json:"at_saturation"` // closed loop without a wait time: the latencies are those of a saturated system
 	Response       Latency          `json:"response_us"`   // from the due time; in a closed loop, from when the client could send the request
 	Service        Latency          `json:"service_us"`    // from when the request was written
 	Redirects      *Redirects       `json:"redirects"`     // null: the driver does not report them
@@ -33,12 +33,16 @@ type Totals struct {
 	// are 0 in older records.
 	WindowSeconds float64 `json:"window_seconds,omitempty"`
 	Late          int64   `json:"late,omitempty"`
-	// LimitedBy says what limited a closed loop: LimitedByServer, LimitedByClient, LimitedByEither or
-	// LimitedByConnections. It is "" in an open loop, and in older records.
+	// LimitedBy says what limited a closed loop: LimitedByServer, LimitedByClient, LimitedByEither,
+	// LimitedByConnections or LimitedByWaitTime. It is "" in an open loop, and in older records.
 	LimitedBy string `json:"limited_by,omitempty"`
 	// StallSeconds is the longest time without a successful reply in a closed loop, beyond a
 	// round trip. It is nil in an open loop, and in older records.
 	StallSeconds *float64 `json:"stall_seconds,omitempty" csv:"-"`
+	// WakeLag is how late the load generator ended the waits of its clients. It is nil without a wait time.
+	WakeLag *Latency `json:"wake_lag_us,omitempty" csv:"-"`
+	// Iterations is nil if the workload has none.
+	Iterations *Iterations `json:"iterations,omitempty" csv:"-"`
 }
 
 // Window returns the seconds over which the throughput was measured.

@@ -148,6 +148,8 @@ type Window struct {
 	HitRatio  *float64 `json:"hit_ratio"`
 
 	LowerBounds LowerBounds `json:"lower_bounds_from_us,omitempty" csv:"-"`
+	// Iterations holds the durations of the iterations, however few. It is nil if there were none.
+	Iterations *Latency `json:"iteration_us,omitempty" csv:"-"`
 }
 
 // EventWindow is a window with the periods before and after it. Each period
@@ -177,7 +179,7 @@ func (r *Recorder) windowResults(segments []*segmentShard, origin, end int64) []
 	within := func(i int) int64 { return min(edge(i), max(end, origin)) }
 	// stretch returns the sum of the segments between two edges.
 	stretch := func(first, last int) (Window, Redirects) {
-		sum := newSegment()
+		sum := newSegment(len(r.options.Iterations) > 0)
 		for i := first + 1; i <= last && i < len(segments); i++ {
 			sum.merge(segments[i])
 		}
@@ -226,6 +228,9 @@ func (s *segmentShard) window(at, length int64) Window {
 	if w.Samples >= MinWindowSamples {
 		w.P50US, w.P99US = micros(s.response.quantile(50)), micros(s.response.quantile(99))
 	}
+	if d := s.iterations; d != nil && d.n > 0 {
+		w.Iterations = new(d.latency())
+	}
 	return w
 }
 
@@ -237,4 +242,8 @@ func (s *segmentShard) merge(from *segmentShard) {
 	s.response.merge(from.response)
 	s.redirected.merge(from.redirected)
 	s.redirects.merge(from.redirects)
+	if s.iterations != nil {
+		s.iterations.merge(from.iterations)
+		s.redirectedIterations.merge(from.redirectedIterations)
+	}
 }

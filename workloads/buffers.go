@@ -65,7 +65,8 @@ func (w *Workload) RequestBytes() (load, preload float64) {
 	stream := w.newStream(w.load, 0)
 	for i := range w.load.picks { // a line may have clients of its own, so one stream does not show the mix
 		stream.own = &w.load.picks[i]
-		load += stream.own.share * meanFrameBytes(stream)
+		stream.next = nil
+		load += stream.own.share * float64(len(stream.own.request.chain())) * meanFrameBytes(stream)
 	}
 	return load, preload
 }

@@ -45,6 +45,7 @@ type Operation struct {
 
 	OtherKeys bool // the operation names keys outside the families, such as a literal one
 	Waits     bool // the operation may block until another client writes
+	Continues bool // it is one of several plain steps, and the next one follows it in Ops and in a stream
 }
 
 // Workload is a compiled spec. It never changes, so any number of goroutines
@@ -70,6 +71,7 @@ type Workload struct {
 	fillsMisses  bool
 	reach        Reach
 	written      writtenNames // of command lines
+	iterations   []string     // their names
 }
 
 // Compile applies the options and compiles the workload. The error lists every

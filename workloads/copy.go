@@ -6,9 +6,10 @@ import (
 	"slotbench/internal/load/request"
 )
 
-// Copy implements request.Copier. A stream of command lines is not copied.
+// Copy implements request.Copier. A stream of command lines is not copied. Nor is one with
+// iterations, whose steps must stay with one worker.
 func (s *stream) Copy() (request.Source, bool) {
-	if s.program.keyspace != nil {
+	if s.program.keyspace != nil || s.program.iterates {
 		return nil, false
 	}
 	twin := *s

@@ -104,5 +104,5 @@ func (s *stream) cell(column int) string {
 	if s.sought {
 		return rows[(s.seq+s.skipped-1)%uint64(len(rows))][column]
 	}
-	return rows[(s.seq*uint64(s.program.streams)+uint64(s.index))%uint64(len(rows))][column]
+	return rows[((s.seq-s.laterSteps)*uint64(s.program.streams)+uint64(s.index))%uint64(len(rows))][column]
 }

@@ -85,6 +85,9 @@ func (w *Workload) Describe() string {
 	for _, op := range w.ops[:len(w.ops)-1] {
 		line("operation", "%5.1f %% %s", op.Weight*100, op.Name)
 	}
+	if !w.HasCommands() && len(w.iterations) > 0 {
+		line("iterations", "%s", human.Clean(strings.Join(w.iterations, ", ")))
+	}
 	for _, r := range w.Receptions() {
 		line("receivers", "%s", describeReception(&r))
 	}
@@ -119,10 +122,14 @@ func (w *Workload) describeCommands(line func(label, format string, args ...any)
 		line("preload", "%d × %s", stage.Requests, example(w.spec.Preload[i].Send[0]))
 	}
 	for _, l := range w.spec.Commands.Send {
+		label, text := "command", example(l)
+		if len(l.Iteration) > 0 {
+			label, text = "iteration", human.Clean(l.name())+": "+text
+		}
 		if l.Clients > 0 {
-			line("command", "%s, from %d clients", example(l), l.Clients)
+			line(label, "%s, from %d clients", text, l.Clients)
 		} else {
-			line("command", "%s, weight %g, %s", example(l), l.weight(), cmp.Or(l.Popularity.Kind, w.spec.Popularity.Kind, Uniform))
+			line(label, "%s, weight %g, %s", text, l.weight(), cmp.Or(l.Popularity.Kind, w.spec.Popularity.Kind, Uniform))
 		}
 	}
 }
@@ -198,6 +205,7 @@ func (r Suggestions) String() string {
 		add(*r.Rate == 0, "as fast as it goes")
 		add(*r.Rate > 0, "%g requests/s", *r.Rate)
 	}
+	add(r.WaitTime != "", "wait time %s", r.WaitTime)
 	add(r.Requests > 0, "%d requests", r.Requests)
 	add(r.Duration != "", "for %s", r.Duration)
 	add(r.Nodes > 0, "%s if local", human.Counted(r.Nodes, "node"))

@@ -26,12 +26,11 @@ const (
 func (w *Workload) sampledWrites(p *program) (all []keyWrite) {
 	stream := w.newStream(p, 0)
 	shrinks := p == w.load && p.removesData()
-	for i := range p.picks {
-		pick := &p.picks[i]
+	for _, pick := range p.eachRequest() {
 		if !pick.request.write {
 			continue
 		}
-		samples := stream.sampleArguments(pick)
+		samples := stream.sampleArguments(&pick)
 		sameForAllClients := !p.blocks && (p.alike || pick.request.keyDraw.walks)
 		for c, call := range pick.request.calls {
 			sent := lists.Map(samples, func(commands [][][]byte) [][]byte { return commands[c] })

@@ -68,9 +68,18 @@ func (w *Workload) addOperation(m *Mix, share float64, calls []Mix, families []i
 	link := &first
 	for i := range calls {
 		r := &requestProgram{follows: i > 0, shared: shared, insert: m.Insert, recent: int64(m.Recent)}
-		w.addRequest(r, Operation{Name: m.stepName(i), Weight: share, Insert: m.Insert}, calls[i:i+1], families[i:i+1])
+		op := Operation{Name: m.stepName(i), Weight: share, Insert: m.Insert}
+		if m.Iteration {
+			calls[i].Expect = "" // the iteration checks it, by its own rules
+		} else {
+			op.Continues = i < len(calls)-1
+		}
+		w.addRequest(r, op, calls[i:i+1], families[i:i+1])
 		*link = r
 		link = &r.next
+	}
+	if m.Iteration {
+		w.makeIteration(w.load, m.name(), first, lists.Map(m.Steps, func(s Step) string { return s.Expect }))
 	}
 	return first
 }

@@ -43,8 +43,12 @@ func (c *Commands) sharedWeight() float64 {
 
 // addLineOps adds an operation for each name among the lines of the load.
 func (w *Workload) addLineOps(lines []Line) {
-	for i, p := range w.load.picks {
-		r, name := p.request, lines[i].name()
+	var requests []Line
+	for i := range lines {
+		requests = append(requests, lines[i].requests()...)
+	}
+	for i, p := range w.load.eachRequest() {
+		r, name := p.request, requests[i].name()
 		at := slices.IndexFunc(w.ops, func(op Operation) bool { return op.Name == name })
 		if at < 0 {
 			at = len(w.ops)
@@ -111,7 +115,6 @@ func (w *Workload) compileLines(stage *Stage, streams int) (*program, error) {
 	for i := range stage.Send {
 		line := &stage.Send[i]
 		r := w.compileLine(p, line)
-		p.add(r)
 		clients := float64(line.Clients)
 		if total > 0 {
 			clients += line.weight() / total * others
@@ -123,6 +126,12 @@ func (w *Workload) compileLines(stage *Stage, streams int) (*program, error) {
 			times:   int64(line.weight()),
 			clients: line.Clients,
 		})
+	}
+	if stage.hasIterations() { // the shares so far are for each line that is sent, and not for each request
+		requestsPerLine := lists.SumOf(p.eachRequest(), func(one pick) float64 { return one.share })
+		for i := range p.picks {
+			p.picks[i].share /= requestsPerLine
+		}
 	}
 	if len(stage.Counters) > 0 {
 		p.counters = newCounters(stage.Counters, p.picks)
@@ -153,9 +162,25 @@ func (w *Workload) compileKeyspace(stage *Stage) (k *keyspace, err error) {
 	return k, nil
 }
 
-// compileLine compiles a line of a program, and adds it to the reach.
-func (w *Workload) compileLine(p *program, line *Line) *requestProgram {
-	r := &requestProgram{keyDraw: w.compileKeyDraw(p, line.Popularity), transaction: len(line.Transaction) > 0}
+// compileLine adds the requests of a line to a program, and returns the first one.
+func (w *Workload) compileLine(p *program, line *Line) (first *requestProgram) {
+	draw := w.compileKeyDraw(p, line.Popularity)
+	link := &first
+	for _, request := range line.requests() {
+		r := w.compileRequest(p, &request, draw)
+		p.add(r)
+		*link = r
+		link = &r.next
+	}
+	if len(line.Iteration) > 0 {
+		w.makeIteration(p, line.name(), first, lists.Map(line.Iteration, func(s LineStep) string { return s.Expect }))
+	}
+	return first
+}
+
+// compileRequest compiles a line that is a single request, and adds it to the reach.
+func (w *Workload) compileRequest(p *program, line *Line, draw *keyDraw) *requestProgram {
+	r := &requestProgram{keyDraw: draw, transaction: len(line.Transaction) > 0}
 	for _, text := range line.texts() {
 		words, _ := parseLine(text)
 		r.calls = append(r.calls, w.compileWords(p, r, words))

@@ -46,6 +46,7 @@ func (s *Spec) validateCommands(f *Faults) {
 		f.addIf(stage.Verbatim, at+".verbatim", "holds for the whole workload; write it under commands")
 		f.addIf(stage.Dataset != "", at+".dataset", "is only for the load; write it under commands")
 		f.addIf(stage.OwnClients() > 0, at+".send", "has a line with clients of its own, which a preload can't have")
+		f.addIf(stage.hasIterations(), at+".send", "has an iteration, which a preload can't have; to keep an order, use a stage for each step")
 		f.addIf(stage.Once && slices.ContainsFunc(stage.Send, func(l Line) bool { return len(l.Transaction) > 0 || l.Inline }),
 			at+".once", "sends only plain commands")
 		_, _, err := parseContent(stage.Content)
@@ -85,6 +86,9 @@ func (s *Spec) validateStage(f *Faults, at string, stage *Stage) {
 		line := &stage.Send[i]
 		validateLine(f, fmt.Sprintf("%s.send[%d]", at, i), stage, line)
 		names[line.name()] = true
+		for _, request := range line.requests() {
+			names[request.name()] = true
+		}
 		sum += line.weight() + float64(line.Clients)
 	}
 	f.addIf(len(names) > MaxOperations, at+".send", "has %d names, the limit is %d", len(names), MaxOperations)
@@ -103,6 +107,25 @@ func validateLine(f *Faults, at string, stage *Stage, line *Line) {
 		popularity.Kind = Sequential // which takes no other field either
 	}
 	validatePopularity(f, at+".popularity", &popularity)
+	if len(line.Iteration) == 0 {
+		validateRequest(f, at, stage, line)
+		return
+	}
+	at += ".iteration"
+	f.addIf(line.Command != "" || len(line.Transaction) > 0 || line.Inline, at,
+		"can't be combined with command, transaction or inline; write the commands as its steps")
+	if f.overLimit(at, len(line.Iteration), MaxLines) {
+		return
+	}
+	for i, request := range line.requests() {
+		step := fmt.Sprintf("%s[%d]", at, i)
+		validateRequest(f, step, stage, &request)
+		validateExpect(f, step+".expect", line.Iteration[i].Expect)
+	}
+}
+
+// validateRequest checks the commands of a line that is a single request.
+func validateRequest(f *Faults, at string, stage *Stage, line *Line) {
 	f.addIf(line.Command != "" && len(line.Transaction) > 0, at+".transaction", "can't be combined with command")
 	if f.overLimit(at+".transaction", len(line.Transaction), MaxLines) {
 		return
@@ -154,6 +177,8 @@ func (l *Line) name() string {
 		return l.Name
 	case len(l.Transaction) > 0:
 		return "MULTI"
+	case len(l.Iteration) > 0:
+		return "iteration"
 	}
 	words, err := parseLine(l.Command)
 	if err != nil {

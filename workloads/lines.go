@@ -21,7 +21,7 @@ import (
 
 // The limits of commands.
 const (
-	MaxLines     = 1024    // largest number of lines in Commands.Send
+	MaxLines     = 1024    // largest number of lines in Commands.Send, and of steps in a line
 	MaxLineWords = 1 << 16 // largest number of words in a line
 	MaxStages    = 64      // largest number of stages in a preload
 )
@@ -49,7 +49,7 @@ type Commands struct {
 	Send     []Line  `yaml:"send" json:"send"`
 }
 
-// Line is one kind of request.
+// Line is one kind of request, or of iteration.
 type Line struct {
 	Command     string     `yaml:"command,omitempty" json:"command,omitempty"`
 	Transaction []string   `yaml:"transaction,omitempty" json:"transaction,omitempty"` // commands between MULTI and EXEC, in place of Command
@@ -58,6 +58,16 @@ type Line struct {
 	Clients     int        `yaml:"clients,omitempty" json:"clients,omitempty"` // number of clients that send only this line, in place of Weight
 	Popularity  Popularity `yaml:"popularity,omitempty" json:"popularity,omitzero"`
 	Inline      bool       `yaml:"inline,omitempty" json:"inline,omitempty"` // sent as a line of text instead of an array
+	// Iteration holds, in place of Command, requests of which each is sent after the reply to the one before.
+	Iteration []LineStep `yaml:"iteration,omitempty" json:"iteration,omitempty"`
+}
+
+// LineStep is one request in the iteration of a Line. Its other fields are as in Line.
+type LineStep struct {
+	Command     string   `yaml:"command,omitempty" json:"command,omitempty"`
+	Transaction []string `yaml:"transaction,omitempty" json:"transaction,omitempty"`
+	Name        string   `yaml:"name,omitempty" json:"name,omitempty"`
+	Expect      string   `yaml:"expect,omitempty" json:"expect,omitempty"` // accepted replies, such as "0|1", "{unique}" or "{any}"
 }
 
 // Stage is one part of a preload of commands. It ends before the next begins. By
@@ -86,11 +96,25 @@ const Walk = "walk"
 const DefaultKey = "key:%d"
 
 // texts returns the commands of a line.
-func (l *Line) texts() []string {
-	if len(l.Transaction) > 0 {
-		return l.Transaction
+func (l *Line) texts() (all []string) {
+	for _, request := range l.requests() {
+		if len(request.Transaction) > 0 {
+			all = append(all, request.Transaction...)
+		} else {
+			all = append(all, request.Command)
+		}
 	}
-	return []string{l.Command}
+	return all
+}
+
+// requests returns the steps of an iteration as lines of their own, or else the line itself.
+func (l *Line) requests() []Line {
+	if len(l.Iteration) == 0 {
+		return []Line{*l}
+	}
+	return lists.Map(l.Iteration, func(s LineStep) Line {
+		return Line{Command: s.Command, Transaction: s.Transaction, Name: s.Name}
+	})
 }
 
 // weight returns the weight of a line among those that all other clients send.

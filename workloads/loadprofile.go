@@ -186,7 +186,11 @@ func (q *piece) inverseSine(x float64) float64 {
 // stream has its own random generator. The first phase has the same due times
 // as a run without phases.
 func (w *Workload) PhaseSchedule(a Arrival, p Profile, phase, i, n int) request.Schedule {
-	return inBursts(newProfileSchedule(a, p, w.seed, phase, i, n), w.spec.Run.Burst, i, n)
+	s := newProfileSchedule(a, p, w.seed, phase, i, n)
+	requests := w.Grouping().PerArrival // the profile counts requests
+	s.streams *= requests
+	s.gap *= requests
+	return inBursts(s, w.spec.Run.Burst, i, n)
 }
 
 // profileSchedule makes due times for a varying rate. First, it makes a

@@ -54,6 +54,7 @@ func Parse(file string, data []byte) (*Spec, error) {
 	if fault := spellOutPopularities(body); fault != nil {
 		return refuse(*fault)
 	}
+	spellOutSteps(body)
 	spec := new(Spec)
 	if err := decode(body, spec); err != nil {
 		return refuse(syntaxFault(body, err))
@@ -313,4 +314,23 @@ func spellOutPopularities(body ast.Node) *Fault {
 		field.Value = fields
 	}
 	return nil
+}
+
+// spellOutSteps replaces each step of an iteration that is only a command, as in a transaction,
+// with the field that holds it.
+func spellOutSteps(body ast.Node) {
+	for _, n := range ast.Filter(ast.MappingValueType, body) {
+		field := n.(*ast.MappingValueNode)
+		steps, isList := field.Value.(*ast.SequenceNode)
+		if !isList || field.Key.GetToken().Value != "iteration" {
+			continue
+		}
+		for i, step := range steps.Values {
+			if step.Type() == ast.StringType || step.Type() == ast.LiteralType {
+				at := step.GetToken()
+				name := ast.String(token.String("command", "command", at.Position))
+				steps.Values[i] = ast.Mapping(at, false, ast.MappingValue(at, name, step))
+			}
+		}
+	}
 }

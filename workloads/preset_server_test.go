@@ -32,6 +32,7 @@ var presetClaims = map[string]presetClaim{
 	"mixed":        {},
 	"uniform":      {},
 	"e-commerce":   {},
+	"shop-visit":   {},
 	"cart":         {empty: byName{"quantity read": 25}},
 	"feed":         {emptyAtMost: byName{"older": 100.0 / 131}, fills: byName{"list": 150.0 / 85}}, // 20 to 150 entries
 	"rate-limiter": {emptyAtMost: byName{"look": 50}, keysOnUse: 1},                                // a few clients send most requests

@@ -16,7 +16,8 @@ type program struct {
 	choice   choice // draws an index of picks
 	cursors  int    // number of cursors that a stream needs
 
-	unbatched bool                           // a request is a transaction or calls a script, which a request.Batch cannot hold
+	unbatched bool                           // it has a transaction, a script or an iteration, which a request.Batch cannot hold
+	iterates  bool                           // it has an iteration
 	checks    *[request.MaxOps]*request.Form // the other forms, as in request.Batch
 
 	clientRules
@@ -60,13 +61,14 @@ type requestProgram struct {
 	code        []step        // the steps of all calls, as link joins them
 	form        *request.Form // nil for one command whose answer is not checked
 	write       bool
+	next        *requestProgram // the next request of the operation or the line, or nil
+	position    uint64          // number of earlier steps in its iteration; 0 outside iterations
 
 	// A request on families has one drawn key, to which its other keys are related.
-	insert  bool            // the drawn key is new
-	recent  int64           // as in Mix
-	follows bool            // the key was drawn for an earlier request of the operation
-	next    *requestProgram // the next request of the operation, or nil
-	shared  int64           // number of key numbers that the operation's families have in common; 0: no limit
+	insert  bool  // the drawn key is new
+	recent  int64 // as in Mix
+	follows bool  // the key was drawn for an earlier request of the operation
+	shared  int64 // number of key numbers that the operation's families have in common; 0: no limit
 
 	// A command line draws each of its keys by itself.
 	keyDraw *keyDraw // nil for a request on families

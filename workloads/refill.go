@@ -27,7 +27,7 @@ func (w *Workload) Refill(workers int, preloaded bool) func(worker int, missed, 
 		lifetimes[i] = w.fillTTL(&w.families[i])
 	}
 	return func(worker int, missed, next *request.Request) bool {
-		if int(missed.Op) >= len(w.ops) || w.ops[missed.Op].Command != "GET" || missed.Form != nil {
+		if int(missed.Op) >= len(w.ops) || w.ops[missed.Op].Command != "GET" || !isUnchecked(missed.Form) {
 			return false
 		}
 		key := missed.Key()
@@ -65,7 +65,12 @@ func (w *Workload) fillTTL(f *family) *lifetime {
 
 // fills reports whether a SET follows a request that finds no key.
 func (w *Workload) fills(r *requestProgram) bool {
-	return w.fillsMisses && w.ops[r.op].Command == "GET" && r.form == nil
+	return w.fillsMisses && w.ops[r.op].Command == "GET" && isUnchecked(r.form)
+}
+
+// isUnchecked reports whether requests with a form, which may be nil, take any reply.
+func isUnchecked(f *request.Form) bool {
+	return f == nil || (f.Step != nil && f.Step.Expects == nil && f.Check == nil)
 }
 
 // refill makes the SET of the key that a request did not find.

@@ -243,9 +243,11 @@ type Mix struct {
 
 	// Steps replaces Command with several commands. They are sent one after the
 	// other, and use keys with the same number. If Transaction is set, they
-	// form one request, from MULTI to EXEC.
+	// form one request, from MULTI to EXEC. If Iteration is set, each waits for the
+	// reply to the one before, also in an open loop, and they are timed together.
 	Steps       []Step `yaml:"steps,omitempty" json:"steps,omitempty"`
 	Transaction bool   `yaml:"transaction,omitempty" json:"transaction,omitempty"`
+	Iteration   bool   `yaml:"iteration,omitempty" json:"iteration,omitempty"`
 
 	Misses  float64 `yaml:"misses,omitempty" json:"misses,omitempty"`     // share of the keys that are replaced by keys that never exist
 	Recent  int     `yaml:"recent,omitempty" json:"recent,omitempty"`     // use the key that the stream wrote so many writes ago; 1: the last; 0: draw one
@@ -304,4 +306,7 @@ type Suggestions struct {
 	Recorded *RecordedServer `yaml:"recorded,omitempty" json:"recorded,omitempty"`
 	// Burst is the number of a stream's requests that are due together in an open loop, as those of a pipeline are.
 	Burst int `yaml:"burst,omitempty" json:"burst,omitempty"`
+	// WaitTime makes the load a closed loop whose clients wait after each operation, line or
+	// iteration: for a time such as "1s", or within a range such as "1s-3s".
+	WaitTime string `yaml:"wait_time,omitempty" json:"wait_time,omitempty"`
 }

@@ -297,7 +297,7 @@ func (s *stream) numberOf(step *step, d *drawn) uint64 {
 	case argLife:
 		return s.chunk.lifeMillis
 	case argSeq:
-		return s.seq
+		return s.seq - s.laterSteps
 	case argCount:
 		return uint64(c.count)
 	case argN:
@@ -335,16 +335,20 @@ func (s *stream) numberOf(step *step, d *drawn) uint64 {
 	return c.high
 }
 
-// appendUnique appends a text that no other request of the run contains: the
-// stream's number, which is negative in a preload, and the request's number.
+// appendUnique appends a text that only the current request or iteration contains.
 func (s *stream) appendUnique(dst []byte) []byte {
-	stream := int64(s.stream)
+	return appendUnique(dst, s.stream, s.seq-s.step)
+}
+
+// appendUnique appends the number of a stream, which is negative in a preload, and that of a request.
+func appendUnique(dst []byte, number int32, seq uint64) []byte {
+	stream := int64(number)
 	if stream < 0 {
 		dst = append(dst, '-')
 		stream = -stream
 	}
 	dst = append(appendNumber(dst, uint64(stream), false, 0), '-')
-	return appendNumber(dst, s.seq, false, 0)
+	return appendNumber(dst, seq, false, 0)
 }
 
 // joinedWord appends an argument that consists of several parts.

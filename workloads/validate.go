@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/redis/tuning"
 )
@@ -61,6 +62,7 @@ func (s *Spec) faults() *Faults {
 	}
 	validatePhases(f, s.Phases)
 	s.Run.validate(f)
+	s.validateIterations(f)
 	s.validateEvents(f)
 	return f
 }
@@ -294,6 +296,9 @@ func (r *Suggestions) validate(f *Faults) {
 	}
 	if d, err := time.ParseDuration(r.Warmup); r.Warmup != "" && (err != nil || d < 0) {
 		f.add("run.warmup", `%q is not a duration; want one such as "2s"`, r.Warmup)
+	}
+	if _, err := request.ParseWaitTime(r.WaitTime); err != nil {
+		f.add("run.wait_time", "is %q; %v", clip(r.WaitTime), err)
 	}
 	f.addIf(r.ReconnectEvery < 0, "run.reconnect_every", "is %d; want at least 1", r.ReconnectEvery)
 	f.addIf(r.Nodes < 0, "run.nodes", "is %d; want at least 1", r.Nodes)

@@ -53,6 +53,7 @@ func (s *Spec) validateOperation(f *Faults, at string, m *Mix) {
 		return
 	}
 	f.addIf(m.Transaction, at+".transaction", "applies only to several commands; write them as steps: [{command: …}, …]")
+	f.addIf(m.Iteration, at+".iteration", "applies only to steps; write the commands as steps: [{command: …}, …]")
 	if m.Command == "" {
 		f.add(at+".command", "is missing; write a command, or steps")
 		return
@@ -259,6 +260,8 @@ func (s *Spec) validateSteps(f *Faults, at string, m *Mix) {
 	only("expect", m.Expect != "")
 	only("misses", m.Misses != 0)
 	f.addIf(m.AnySlot, at+".any_slot", "can't be combined with steps")
+	f.addIf(m.Iteration && m.Transaction, at+".iteration", "can't be combined with transaction; "+
+		"only in a workload with commands can a step be a transaction")
 	before := len(f.List)
 	for i := range m.Steps {
 		s.validateStep(f, fmt.Sprintf("%s.steps[%d]", at, i), m, i)
@@ -281,6 +284,9 @@ func (s *Spec) validateStep(f *Faults, at string, m *Mix, i int) {
 	}
 	s.validateForm(f, at, &step, &c)
 	s.validateArguments(f, at, &step, &c)
+	if m.Iteration {
+		validateExpect(f, at+".expect", step.Expect)
+	}
 	f.addIf(m.Transaction && c.form.has(argScript), at+".command", "calls a script in a transaction; move the other commands into the script instead")
 	f.addIf(m.Transaction && len(m.Steps) > 1 && step.Misses > 0, at+".misses", "may put the keys of a transaction into different slots; leave it out")
 	if family := m.Steps[i].Family; family != "" {

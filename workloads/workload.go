@@ -115,9 +115,9 @@ func (w *Workload) familyOfKey(i int64) *family {
 // Schedule returns the due times of stream i of n. rate is the total for all
 // streams, in requests a second. It returns nil for closed arrivals. Due times
 // and contents have separate random generators, so that neither affects the
-// other.
+// other. An iteration has one due time for all of its requests.
 func (w *Workload) Schedule(a Arrival, i, n int, rate float64) request.Schedule {
-	return inBursts(newSchedule(a, w.seed, i, n, rate), w.spec.Run.Burst, i, n)
+	return inBursts(newSchedule(a, w.seed, i, n, rate/w.Grouping().PerArrival), w.spec.Run.Burst, i, n)
 }
 
 // DataBytes estimates the bytes of keys and values that the preload writes,

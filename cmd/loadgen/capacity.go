@@ -52,7 +52,8 @@ migrate back and forth. The difference is the reshard tax: the capacity that
 migration costs.
 
 An SLO is a limit on mean, p50, p90, p95, p99, p99.9, p99.99 or max, such as
-p99<2ms; separate several with commas.`,
+p99<2ms; separate several with commas. iteration.p99 and the like limit the
+duration of a workload's iterations; the rate still counts requests.`,
 		Example: `  # the capacity of the reference cluster
   loadgen capacity --slo 'p99<2ms'
 

@@ -111,7 +111,7 @@ func newForeign(p *program, cmd *cobra.Command, translate func(string, []string)
 // setByLine holds the flags of run that override a part of the line. The help leaves
 // them out, since the line has its own options and defaults for them.
 var setByLine = []string{
-	"keys", "value-size", "seed", "rate", "arrival", "connections", "pipeline", "threads", "duration", "requests", "warmup", "reconnect-every",
+	"keys", "value-size", "seed", "rate", "arrival", "wait-time", "connections", "pipeline", "threads", "duration", "requests", "warmup", "reconnect-every",
 }
 
 // describedByLine holds the flags of run that contradict another program's line.

@@ -100,6 +100,9 @@ func TestFlagsTakeEffect(t *testing.T) {
 		{"--threads 3", 3, func(w *witness) all { return all{w.Config.Threads} }},
 		{"--reconnect-every 7", 7, func(w *witness) all { return all{w.measured.Churn.Every, w.Config.ReconnectEvery} }},
 		{"--connect-ramp 500ms", 0.5, func(w *witness) all { return all{seconds(w.measured.Churn.RampNanos), w.Config.RampSeconds} }},
+		{"--rate 0 --arrival closed --wait-time 250ms", 0.25, func(w *witness) all {
+			return all{seconds(w.warmup.Streams[0].Waits.After(0)), seconds(w.measured.Streams[0].Waits.After(0)), w.Config.WaitTime.MaxSeconds}
+		}},
 		{"--fill-misses", true, func(w *witness) all { return all{w.measured.Refill != nil, w.Config.FillMisses} }},
 		{"--keys 77", 77, func(w *witness) all { return all{w.system.Keys(), w.Config.Keys, w.Preload.Requests} }},
 		{"--value-size 77", 77, func(w *witness) all { return all{len(w.preload.value), len(w.measured.value)} }},

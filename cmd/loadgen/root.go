@@ -141,7 +141,7 @@ func shortHelp(shared *pflag.FlagSet) cli.Help {
 			{Title: "System", Flags: []string{"target", "nodes", "cores", "replicas", "binary", "server-arg", "allow-data", "dry-run"}},
 			{Title: "A running server", Flags: []string{"host", "port", "user", "password-file"}},
 			{Title: "Workload", Flags: []string{"workload", "command", "keys", "value-size", "ratio"}},
-			{Title: "Load", Flags: []string{"rate", "connections", "pipeline", "duration", "requests"}},
+			{Title: "Load", Flags: []string{"rate", "connections", "wait-time", "pipeline", "duration", "requests"}},
 			{Title: "Changes during the load", Flags: []string{"migrate", "event"}},
 			{Title: "Comparison", Flags: []string{"runs", "name", "gate"}},
 			{Title: "Output", Flags: []string{"out", "format"}},

@@ -28,6 +28,7 @@ var (
 // The commands, each as short as it can be. A comparison costs as much as twelve runs.
 const (
 	fewKeys     = " -w uniform --keys 300 "
+	visits      = " -w testdata/visits.yaml "
 	runLine     = "run --duration 2s --warmup 200ms --migrate 0 --files=false" + fewKeys
 	versusLine  = "versus " + sysA + " " + sysB + " --duration 5s" + fewKeys
 	sweepLine   = "sweep --runs 1 --duration 2s" + fewKeys
@@ -40,6 +41,9 @@ const (
 
 // ofA holds the cells that say what was measured.
 const ofA = "target=reference product=fake version=1 workload=uniform "
+
+// noIterationsDuring holds the cells that stay empty without an event, or without iterations.
+const noIterationsDuring = "iteration_p99_during_us= iteration_max_during_us= "
 
 // truths is the table of planted truths. Each expected figure follows from its plants by arithmetic.
 var truths = []truth{
@@ -96,6 +100,38 @@ var truths = []truth{
 				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held"},
 		{line: searchLine + "-c 2 -P 8 --slo p90<15ms",
 			want: "capacity_ops_per_s=0 gate_outcome=broken"},
+	}},
+	{"iterations at a distance", systems{sysA: {distance(20 * ms)}, sysB: {distance(10 * ms)}}, []reading{
+		{line: runLine + visits + "-c 37 --duration 6s", // each user needs 100 + 48 ms for one
+			want: "iterations_per_s=250 throughput_ops_per_s=600 iteration_p50_us=40200 iteration_p99_us=80400 iteration_failed_share=0 " +
+				"p99_us=20200 peak_ops_per_s= limited_by=wait_time verdict=VALID notices=",
+			gates: "75ms < iteration.p99 < 85ms, 240 < iteration.rate < 260"},
+		{line: runLine + visits + "--rate 1200 --arrival constant --quiet=false", says: "wait_time of 50ms-150ms does not apply",
+			want: "iterations_per_s=500 throughput_ops_per_s=1200 iteration_p99_us=80400 verdict=VALID"},
+		{line: runLine + visits + "-c 20 --format csv-iterations",
+			want: "iteration=login|browse|buy p50_us=40200|40200|80400 failed=0"},
+		{line: runLine + "-c 100 --wait-time 480ms",
+			want: "throughput_ops_per_s=200 iterations_per_s= limited_by=wait_time verdict=VALID"},
+		{line: versusLine + visits + "-c 20 --primary iteration.p50",
+			want: "iteration_p50_us=40200|20200 iteration_p99_us=80400|40400 change_ratio=|0.5 outcome=|better " +
+				"iterations_per_s=135|161 iteration_failed_share=0 " + noIterationsDuring},
+		{line: sweepLine + visits + "-c 50 --duration 6s --vary wait-time=152ms,452ms",
+			want: "iterations_per_s=250|100 iteration_p50_us=40200 iteration_p99_us=80400 iteration_failed_share=0 " + noIterationsDuring},
+	}},
+	{"iterations at a limit", systems{sysA: {limit(1000)}}, []reading{
+		{line: runLine + visits + "--wait-time 10ms",
+			want: "throughput_ops_per_s=1000 limited_by=server"},
+		{line: runLine + visits + "--rate 1500 -c 4 --arrival constant",
+			want: "throughput_ops_per_s=1000 verdict=SHORT-OFFERED"},
+		{line: searchLine + visits + "--slo iteration.p90<50ms",
+			want: "capacity_ops_per_s=880..1050 gate_outcome=held"},
+		{line: searchLine + visits + "--slo iteration.p50<1.5ms", // which a single request meets
+			want: "capacity_ops_per_s=0"},
+	}},
+	{"iterations while a slot moves", systems{sysA: {limit(20_000), blockingMoves(time.Second)}}, []reading{
+		{line: runLine + visits + "--duration 4s --rate 2640 --arrival constant -c 10" + moveKey, // 1 % of them are due within 40 ms
+			want:  "iteration_p99_during_us=991e3 iteration_max_during_us=1e6 iteration_p99_us=965e3",
+			gates: "950ms < during.iteration.p99 < 1.03s"},
 	}},
 	{"distance and limit", systems{sysA: {limit(1000), distance(200 * ms)}, sysB: {limit(1000), distance(200 * ms)}}, []reading{
 		{line: runLine + "--vs " + sysB + " --runs 1 --format csv-runs", // the default connections carry only 250 ops/s

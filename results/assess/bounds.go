@@ -76,12 +76,13 @@ func unanswered(rec *results.Record) effect {
 func whySlowerDuring(r *results.Record, m *Metric) string {
 	value, _ := m.value(r)
 	for _, e := range r.Events {
-		switch w, own := e.During, percentileIn(e.During, m.quantile.name); {
+		w := m.timesDuring(e)
+		switch own := percentileIn(w, m.quantile.name); {
 		case w == nil || w.MaxUS == nil:
 		case w.LowerBounds.Include(*cmp.Or(own, w.MaxUS)):
 			return "it falls among requests that got no reply"
 		case own == nil && *w.MaxUS > value:
-			return "an event had too few requests for a " + m.quantile.name
+			return "an event had too few " + m.SampleName() + "s for a " + m.quantile.name
 		}
 	}
 	return cmp.Or(whyPartlyIdle(r), whyPartlySeen(r))

@@ -22,6 +22,21 @@ var (
 	slowLastRequests    = notice.Define("slow_last_requests", notice.Warning)
 )
 
+// IsClosedLoop reports whether each client of a run sent its next request only after its last reply.
+func IsClosedLoop(rec *results.Record) bool {
+	return rec.Totals.AtSaturation || rec.Config.WaitTime != nil
+}
+
+// waitingShare returns the share of their time that the clients of a run spent in their wait time,
+// which no faster server or machine would shorten.
+func waitingShare(rec *results.Record) float64 {
+	if rec.Config.WaitTime == nil {
+		return 0
+	}
+	pending := rec.Totals.OpsPerSec * rec.Totals.Response.Mean / 1e6 // by Little's law
+	return max(0, 1-pending/float64(max(1, rec.Config.Connections)))
+}
+
 // RateIsChosen reports whether loadgen chose the rate of a run. Its throughput is then its peak.
 func RateIsChosen(rec *results.Record) bool {
 	return rec.Pacing != nil && (rec.Config.RateChosen || rec.Probe != nil)

@@ -27,10 +27,12 @@ func delay(rec *results.Record, code notice.Code, status, format string, args ..
 	}
 	return reason(code, status, format, args...).with(cause, func(m *Metric, value float64) Range {
 		switch {
-		case rec.Pacing != nil && m.latency != nil:
+		case rec.Lag() != nil && m.latency != nil:
 			return lateSending(rec)(m, value)
 		case status != results.ClientBound, !m.isDelayable(rec), m.isOutage(rec), m.Name == "capacity":
 			return exactly(value)
+		case m.isMeasuredRate() && rec.Config.WaitTime != nil:
+			return between(value, value/waitingShare(rec))
 		}
 		return m.betterBy(idleFactor(rec), value)
 	})
@@ -40,12 +42,12 @@ func delay(rec *results.Record, code notice.Code, status, format string, args ..
 func lateSending(rec *results.Record) effect {
 	return func(m *Metric, value float64) Range {
 		switch {
-		case rec.Pacing == nil || m.latency == nil || !m.queues:
+		case rec.Lag() == nil || m.latency == nil || !m.queues:
 			return exactly(value)
 		case m.withoutNoise():
 			return between(value-m.quantile.of(rec.Undisturbed.Lag), value)
 		}
-		own := max(value-m.quantile.of(rec.Pacing.Error), m.quantile.of(rec.Totals.Service))
+		own := max(value-m.quantile.of(*rec.Lag()), m.quantile.of(rec.Totals.Service))
 		return between(min(value, own), value)
 	}
 }
@@ -86,11 +88,11 @@ func judgePorts(rec *results.Record) []finding {
 // judgeLag reports a load generator that sent its requests late. It ignores
 // delays due to a full connection, since the target causes those.
 func judgeLag(rec *results.Record) []finding {
-	if rec.Pacing == nil || len(rec.Agents) > 0 { // judgeAgents reports late agents
+	if rec.Lag() == nil || (rec.Pacing != nil && len(rec.Agents) > 0) { // judgeAgents reports agents behind their schedule
 		return nil
 	}
 	limit := results.LagLimitMicros(rec.Totals.Response.P99)
-	lag := rec.Pacing.Error.P99
+	lag := rec.Lag().P99
 	if lag <= limit {
 		return nil
 	}
@@ -103,7 +105,11 @@ func judgeLag(rec *results.Record) []finding {
 	}
 	advice := NoiseAdvice(rec)
 	if advice == "" {
-		advice = "give it a free CPU" + ifPinning(rec, " (%s)") + ", lower --rate, or add --threads where CPUs are free"
+		load := "--rate"
+		if rec.Config.WaitTime != nil {
+			load = "--connections"
+		}
+		advice = "give it a free CPU" + ifPinning(rec, " (%s)") + ", lower " + load + ", or add --threads where CPUs are free"
 		if rec.Environment.PressureShare > results.OverloadedShare {
 			advice += "; this machine was overloaded"
 		}

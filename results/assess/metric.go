@@ -53,6 +53,8 @@ type Metric struct {
 	during    bool
 	outside   bool
 	redirects bool
+	// ofIterations is true if the metric counts or times iterations, instead of requests.
+	ofIterations bool
 	// samples returns the requests of a run that a percentile rests on, and how many it needs. It is nil for other metrics.
 	samples func(*results.Record) (have, needed int64)
 	// follows names the metric whose caveats this one shares: the whole of which it is a part, or
@@ -243,8 +245,9 @@ func buildMetrics() []*Metric {
 			redirects("MOVED", func(r moveRedirects) float64 { return r.moved }),
 			redirects("ASK", func(r moveRedirects) float64 { return r.ask }),
 			redirects("TRYAGAIN", func(r moveRedirects) float64 { return r.tryAgain }),
-			// A new metric goes here, so that no column of CSV moves.
 		},
+		iterationMetrics(),
+		// A new metric goes here, so that no column of CSV moves.
 	)
 }
 

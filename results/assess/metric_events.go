@@ -157,16 +157,17 @@ func pauseIn(r *results.Record, m results.Migration) *float64 {
 
 // during returns the metric of a response time during the worst event, which tables show as given.
 func during(name string, shown Metric) *Metric {
-	return &Metric{
+	m := &Metric{
 		Name: "during." + name, Title: name + " during events", Unit: gate.Micros, Hidden: true, queues: true, during: true, ofMover: true,
 		Place: shown.Place, row: shown.row, column: shown.column, steady: shown.steady,
 		Help:     "response time during the worst migration or event",
 		whyNone:  because("no migration or event had enough requests; during.max needs only one"),
 		quantile: lists.Find(quantiles, func(q *quantile) bool { return q.name == name }),
-		value: func(r *results.Record) (float64, bool) {
-			return largestOf(r.Events, func(e results.Event) *float64 { return percentileIn(e.During, name) })
-		},
 	}
+	m.value = func(r *results.Record) (float64, bool) {
+		return largestOf(r.Events, func(e results.Event) *float64 { return percentileIn(m.timesDuring(e), name) })
+	}
+	return m
 }
 
 // outside returns the metric of a response time outside migrations. If no slot moved, it is that

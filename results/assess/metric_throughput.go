@@ -36,13 +36,21 @@ func MigrationSetsThroughput(rec *results.Record) bool {
 	switch {
 	case len(rec.Migrations) == 0:
 		return false
+	case rec.Totals.LimitedBy == results.LimitedByWaitTime:
+		usual, _ := outsideThroughput(rec)
+		return isSlowerDuring(rec, usual)
 	case rec.Pacing == nil:
-		return rec.Totals.AtSaturation
+		return IsClosedLoop(rec)
 	case len(rec.Phases) > 0 || rec.Replay != nil:
 		return false
 	case FellBehind(rec):
 		return true
 	}
+	return isSlowerDuring(rec, rec.Pacing.OfferedPerSec)
+}
+
+// isSlowerDuring reports whether the migrations of a run had clearly fewer requests than a rate gives.
+func isSlowerDuring(rec *results.Record, perSec float64) bool {
 	t := rec.Throughputs
-	return t != nil && t.During.Requests < FewestDue(keptUpShare*rec.Pacing.OfferedPerSec, t.During.Seconds)
+	return t != nil && t.During.Requests < fewestDueIn(&rec.Totals, keptUpShare*perSec, t.During.Seconds)
 }

@@ -89,12 +89,16 @@ func noisy(rec *results.Record) effect {
 			return exactly(value)
 		case m.isMeasuredRate() && rec.Pacing != nil:
 			return between(value, max(value, min(rec.MostRate(value), rec.Pacing.OfferedPerSec)))
+		case m.isMeasuredRate() && rec.Config.WaitTime != nil:
+			return between(value, min(rec.MostRate(value), value/waitingShare(rec)))
 		case m.Unit == gate.PerSecond:
 			return between(value, rec.MostRate(value))
 		case m.outside && migrated(rec) && rec.Undisturbed != nil && m.quantile.of(rec.Undisturbed.Response) >= value:
 			unprobed := *rec // the undisturbed moments include the migration, and so say nothing
 			unprobed.Undisturbed = nil
 			return between(unprobed.LeastLatency(m.latency(rec), m.quantile.of), value)
+		case m.latency != nil && m.ofIterations:
+			return between(leastDuration(rec, m.quantile), value)
 		case m.latency != nil:
 			return between(rec.LeastLatency(m.latency(rec), m.quantile.of), value)
 		case m.isOutage(rec):

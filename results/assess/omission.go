@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -24,13 +25,15 @@ const (
 )
 
 // stallMicros returns the response time from which a request of a closed loop has met a stall.
+// A client with a wait time has left out no request until that time is over too.
 func stallMicros(rec *results.Record) float64 {
 	median := rec.Totals.Response.P50
-	return median + max(median, LeastStallMicros)
+	wait := cmp.Or(rec.Config.WaitTime, &results.WaitTime{})
+	return median + max(median, LeastStallMicros) + 1e6*(wait.MinSeconds+wait.MaxSeconds)/2
 }
 
 func mayHaveStalled(rec *results.Record) bool {
-	return rec.Totals.AtSaturation && longestStall(rec) > stallMicros(rec)
+	return IsClosedLoop(rec) && longestStall(rec) > stallMicros(rec)
 }
 
 // longestStall returns the longest response time that a stall has caused, in µs. If the other
@@ -60,7 +63,7 @@ func judgeClosedStalls(rec *results.Record) []finding {
 		for _, bar := range stalled {
 			share += float64(bar.Count) * max(0, min(longest, float64(bar.To)/1e3)-micros) / (float64(response.Count) * response.Mean)
 		}
-		return share
+		return share * (1 - waitingShare(rec))
 	}
 	omitted := func(m *Metric, value float64) Range {
 		high := longest // the backlog of a stall can delay any later request that long
@@ -78,9 +81,11 @@ func judgeClosedStalls(rec *results.Record) []finding {
 		}
 		return Range{value, high, AtLeast}
 	}
-	f := finding{Notice: closedLoopStalled.Newf(
-		"the closed loop stalled for up to %s and sent nothing meanwhile, so its percentiles are too low: measure latency with --rate",
-		human.Micros(longest))}
+	text := "the closed loop stalled for up to %s and sent nothing meanwhile, so its percentiles are too low: measure latency with --rate"
+	if rec.Config.WaitTime != nil {
+		text = "replies stalled for up to %s, and clients send less during a stall; with --rate, requests keep arriving"
+	}
+	f := finding{Notice: closedLoopStalled.Newf(text, human.Micros(longest))}
 	if omitted(Named("p99"), response.P99).Kind == Measured && omitted(Named("p90"), response.P90).Kind == Measured {
 		f.Severity = unlisted
 	}

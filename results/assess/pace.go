@@ -82,7 +82,7 @@ func (l openLoop) overran() bool {
 // lateShare returns the share of the requests in a growing backlog, beyond what random arrivals leave.
 func (l openLoop) lateShare() float64 {
 	due := float64(max(1, l.due))
-	return (float64(l.totals.Late) - scatterDeviations/2*math.Sqrt(due)) / due
+	return (float64(l.totals.Late) - scatterDeviations/2*math.Sqrt(dispersion(l.totals)*due)) / due
 }
 
 // fellBehind reports whether that backlog had built up over the load. Slow replies or a
@@ -91,8 +91,7 @@ func (l openLoop) fellBehind() bool {
 	if l.unsent > 0 || !l.overran() {
 		return l.unsent > 0
 	}
-	medians := slices.DeleteFunc(lists.Map(l.intervals, func(i results.Interval) float64 { return i.P50US / 1e6 }),
-		func(seconds float64) bool { return seconds == 0 })
+	medians := slices.DeleteFunc(lists.Map(l.intervals, l.queueSeconds), func(seconds float64) bool { return seconds == 0 })
 	if len(medians) < leastIntervals {
 		return l.endedShort()
 	}
@@ -101,6 +100,15 @@ func (l openLoop) fellBehind() bool {
 		missing = min(missing, l.lateShare())
 	}
 	return keepsRising(medians, missing, l.totals.Window())
+}
+
+// queueSeconds returns the latency of an interval that shows a queue: its median. But only the first
+// step of an iteration waits behind a backlog, and may be far rarer than that.
+func (l openLoop) queueSeconds(i results.Interval) float64 {
+	if l.totals.Iterations != nil {
+		return i.P99US / 1e6
+	}
+	return i.P50US / 1e6
 }
 
 // keepsRising reports whether the medians of a load's intervals grow as those of a queue that lacks a
@@ -127,8 +135,11 @@ func FellBehind(rec *results.Record) bool {
 func (a *Assessment) MissedRate() bool { return a.demands(results.ShortOffered) }
 
 // FewestDue returns how many requests were certainly due after some seconds of random arrivals.
-func FewestDue(perSec, seconds float64) int64 {
-	return int64(perSec*seconds - scatterDeviations*math.Sqrt(perSec*seconds))
+func FewestDue(perSec, seconds float64) int64 { return fewestDueIn(&results.Totals{}, perSec, seconds) }
+
+// fewestDueIn is FewestDue for a load whose requests may arrive in iterations.
+func fewestDueIn(t *results.Totals, perSec, seconds float64) int64 {
+	return int64(perSec*seconds - scatterDeviations*math.Sqrt(dispersion(t)*perSec*seconds))
 }
 
 func judgePace(rec *results.Record) (found []finding) {
@@ -205,7 +216,8 @@ func judgeSchedule(rec *results.Record) []finding {
 	if p.Postponed > 0 {
 		seconds = rec.Totals.Window()
 	}
-	if cmp.Or(p.Offered, rec.Totals.Requests) >= FewestDue(offeredShare*p.OfferedPerSec, seconds) {
+	scheduled := cmp.Or(p.Offered, rec.Totals.Requests) + iterationsOf(&rec.Totals).Skipped
+	if scheduled >= fewestDueIn(&rec.Totals, offeredShare*p.OfferedPerSec, seconds) {
 		return nil
 	}
 	return []finding{reason("rate_not_offered", results.ShortOffered, "%d requests were scheduled, but %.0f ops/s for %.1f s should give %.0f",

@@ -96,12 +96,12 @@ func Steadiness(rec *results.Record, p *results.MeasuredPhase) *results.Steadine
 	if p.Kind != steadyPhase {
 		return nil
 	}
-	return steadiness(comparableIntervals(rec, stretch{p.Name, p.StartSeconds, p.EndSeconds}))
+	return steadiness(comparableIntervals(rec, stretch{p.Name, p.StartSeconds, p.EndSeconds}), dispersion(&p.Totals))
 }
 
 // steadiness tests a series of intervals for a trend. It returns nil if there
 // are too few intervals.
-func steadiness(quiet []results.Interval) *results.Steadiness {
+func steadiness(quiet []results.Interval, dispersion float64) *results.Steadiness {
 	if len(quiet) < minDriftIntervals {
 		return nil
 	}
@@ -113,7 +113,7 @@ func steadiness(quiet []results.Interval) *results.Steadiness {
 	s := &results.Steadiness{
 		Intervals: len(quiet), Throughput: trendOf(rates), P50: trendOf(p50), P99: trendOf(p99),
 	}
-	s.Steady = throughputDrift(quiet) == "" && latencyDrift(s) == ""
+	s.Steady = throughputDrift(quiet, dispersion) == "" && latencyDrift(s) == ""
 	if d, ok := settledAfter(p50); ok {
 		at := quiet[d].AtSeconds
 		s.SteadyFromSeconds = &at
@@ -128,7 +128,7 @@ func judgeDrift(rec *results.Record) []finding {
 	fellBehind := FellBehind(rec)
 	for _, s := range splitAtFailovers(steadyStretches(rec), rec.Events) {
 		quiet := comparableIntervals(rec, s)
-		found := steadiness(quiet)
+		found := steadiness(quiet, dispersion(&rec.Totals))
 		if found == nil {
 			continue
 		}
@@ -140,7 +140,7 @@ func judgeDrift(rec *results.Record) []finding {
 		if fellBehind { // a growing queue already explains the latency
 			slower = ""
 		}
-		for _, drift := range []string{throughputDrift(quiet), slower} {
+		for _, drift := range []string{throughputDrift(quiet, dispersion(&rec.Totals)), slower} {
 			if drift != "" {
 				reasons = append(reasons, reason("drift", results.Unsteady,
 					"%s %s: warm up longer (--warmup) or look for other load on the machine", drift, where))
@@ -153,13 +153,13 @@ func judgeDrift(rec *results.Record) []finding {
 // throughputDrift compares the throughput in the first third of the intervals
 // with that in the last third. It returns "" if the difference is small, or if
 // chance can explain it.
-func throughputDrift(quiet []results.Interval) string {
+func throughputDrift(quiet []results.Interval, dispersion float64) string {
 	third := len(quiet) / 3
 	first, firstScatter := throughput(quiet[:third])
 	last, lastScatter := throughput(quiet[len(quiet)-third:])
 	mean := (first + last) / 2
 	apart := math.Abs(last - first)
-	if apart <= driftLimit*mean || apart <= scatterDeviations*math.Hypot(firstScatter, lastScatter) {
+	if apart <= driftLimit*mean || apart <= scatterDeviations*math.Sqrt(dispersion)*math.Hypot(firstScatter, lastScatter) {
 		return ""
 	}
 	return fmt.Sprintf("throughput drifted from %.0f to %.0f ops/s", first, last)

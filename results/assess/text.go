@@ -27,7 +27,7 @@ func (f Figure) String() string {
 		return human.None
 	case !f.IsShown():
 		return "unknown"
-	case Named(f.Metric).Unit == gate.PerSecond:
+	case Named(f.Metric).Unit == gate.PerSecond && !Named(f.Metric).ofIterations:
 		return f.Mark() + human.Ops(f.Value)
 	case f.Metric == "cpu.used":
 		return fmt.Sprintf("%s%.2f", f.Mark(), f.Value)

@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/results/assess"
 	"slotbench/results/facets"
 	"slotbench/results/tables"
 )
@@ -57,7 +58,7 @@ func (c *Comparison) checkLoops() error {
 	first := c.Sides[0].runs[0]
 	for _, side := range c.Sides {
 		for _, run := range side.runs {
-			if run.Record.Totals.AtSaturation != first.Record.Totals.AtSaturation {
+			if assess.IsClosedLoop(run.Record) != assess.IsClosedLoop(first.Record) {
 				return fmt.Errorf("%s and %s: one is a closed loop and the other an open loop; latency at saturation is not comparable with latency at a given rate",
 					first.Path, run.Path)
 			}

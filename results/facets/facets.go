@@ -85,6 +85,7 @@ func Of(rec *results.Record) []Facet {
 		{"fill misses", fmt.Sprint(c.FillMisses), Load, Series},
 		{"requests per connection", fmt.Sprint(c.ReconnectEvery), Load, Series},
 		{"ramp of connections", fmt.Sprintf("%g s", c.RampSeconds), Load, Series},
+		{"wait time", c.WaitTime.String(), Load, Series},
 		{"library", libraryText(rec.Library), Client, Nothing},
 		{"threads", fmt.Sprint(cmp.Or(c.MaxThreads, c.Threads)), Client, Nothing},
 		{"wait for replies", fmt.Sprintf("%g s", c.DrainSeconds), Client, Nothing},

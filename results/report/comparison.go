@@ -47,7 +47,7 @@ func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) er
 func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) Output {
 	return Output{
 		Name:   "comparison",
-		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName},
+		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName, tables.IterationsName},
 		Document: func(view output.View) *human.Document {
 			o := Options{Width: view.Width, Path: path}
 			h := comparisonHeadline(c)
@@ -106,7 +106,7 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 	doc.Commands = tables.Commands(records...)
 	doc.Notices = comparisonNotices(c).Where(h.concerns)
 	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: h.conclusions(c)}}
-	doc.Sections = append(doc.Sections, gate.Section(c.Gates))
+	doc.Sections = append(doc.Sections, gate.Section(c.Gates), h.iterationsSection())
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
 	if len(c.Against) == 0 {
 		doc.Sections = append(doc.Sections, singleSideSection(&c.Sides[0]))

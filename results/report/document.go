@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/tables"
 )
 
@@ -47,6 +48,7 @@ func runDocument(rec *results.Record, o Options) *human.Document {
 	doc.Sections = append(doc.Sections,
 		h.section(o.Width, whole),
 		h.hints(),
+		h.iterationsSection(),
 		h.columns[0].commandsSection(),
 		h.verdictSection(h.withoutNoise(rec), maxReasons),
 		departuresSection(rec, false),
@@ -121,6 +123,9 @@ func targetText(rec *results.Record) string {
 func loadText(rec *results.Record) string {
 	c := rec.Config
 	clients := fmt.Sprintf("%s × pipeline %d", human.Counted(c.Connections, "connection"), c.Pipeline)
+	if c.WaitTime != nil {
+		clients = clientsAndPipeline(rec)
+	}
 	if closedLoop(rec) {
 		return "closed loop, " + clients
 	}
@@ -143,7 +148,7 @@ func loadText(rec *results.Record) string {
 
 // closedLoop reports whether the load was a closed loop, in which clients wait for
 // replies.
-func closedLoop(rec *results.Record) bool { return rec.Totals.AtSaturation }
+func closedLoop(rec *results.Record) bool { return assess.IsClosedLoop(rec) }
 
 // latencyText returns a percentile as text, or human.None if there are no samples.
 func latencyText(l results.Latency, us float64) string {

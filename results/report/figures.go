@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
 // figure is a chart with a cursor, and a table of the same content for readers who
@@ -226,6 +227,8 @@ func sectionPictures(rec *results.Record, section string) []human.Picture {
 		return pictures(phasesFigure(rec))
 	case sectionOperations:
 		return pictures(operationsFigure(rec), operationsTimeFigure(rec))
+	case tables.IterationsName:
+		return pictures(iterationsFigure(rec))
 	case sectionDeliveries:
 		return pictures(deliveriesFigure(rec))
 	case sectionNodes:

@@ -213,6 +213,9 @@ func clientsAndPipeline(rec *results.Record) string {
 	if rec.Config.Connections == 0 {
 		return ""
 	}
+	if wait := rec.Config.WaitTime; wait != nil {
+		return fmt.Sprintf("%s, wait time %s", human.Counted(rec.Config.Connections, "client"), wait)
+	}
 	return fmt.Sprintf("%s, pipeline %d", human.Counted(rec.Config.Connections, "client"), max(1, rec.Config.Pipeline))
 }
 

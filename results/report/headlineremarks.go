@@ -60,7 +60,7 @@ func (c *column) remark(metric string) string {
 	case metric == "hits":
 		return hitsSentence(rec)
 	}
-	return ""
+	return c.iterationRemark(metric)
 }
 
 // intervalText returns the interval of a metric of repeated runs, or "" if they are too few.
@@ -131,6 +131,8 @@ func peakDigits(p *results.Phase) int {
 // latencyLoadText says under which load the latency was measured.
 func (c *column) latencyLoadText() string {
 	switch rec := c.first(); {
+	case rec.Config.WaitTime != nil:
+		return "without the wait time"
 	case closedLoop(rec):
 		return "at this throughput; for less, set " + rateFlag(rec)
 	case !hasTargetRate(rec):

@@ -32,12 +32,13 @@ func (h *headline) allRows() []row {
 		h.figures("downtime"),
 	}
 	rows = append(rows, h.throughputRows()...)
+	rows = append(rows, h.latencyRow("p50"), h.latencyRow("p99").as(mainRow), h.rateRow())
+	rows = append(rows, h.iterationRows()...)
 	rows = append(rows,
-		h.latencyRow("p50"), h.latencyRow("p99").as(mainRow), h.rateRow(),
 		h.migrationRow(), medianOf, method, h.counts("  moved", movedCell), h.figuresIf("migration.rate", isDetailed).indented(), h.redirectsRow(),
 		h.figuresIf("pause", func(c *column) bool { return !h.isOneRun() && hasMigration(c) }).indented(),
 		h.figuresIf("during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }),
-		h.duringRow(), h.skewRow(), h.figures("skew.threads"))
+		h.duringRow("during."), h.duringRow("during.iteration."), h.skewRow(), h.figures("skew.threads"))
 	for _, metric := range h.furtherMetrics() {
 		if !hasRow(rows, metric) {
 			rows = append(rows, h.furtherRow(metric))
@@ -207,6 +208,8 @@ func (h *headline) rateRow() row {
 	}
 	return h.counts("  measured at", func(c *column) cell {
 		switch rate := c.counts.RatePerSec; {
+		case c.first().Config.WaitTime != nil:
+			return wordsCell("measured_at", "wait time "+c.first().Config.WaitTime.String())
 		case closedLoop(c.first()):
 			return cell{text: "no rate limit", values: wordsCell("measured_at", "saturation").values}
 		case rate > 0:
@@ -338,28 +341,34 @@ func (c *column) redirectKinds() (kinds cell) {
 }
 
 // duringRow returns the p99 during events, or their slowest request if they were too short for one.
-func (h *headline) duringRow() row {
-	r, advice := h.figures("during.p99"), "move more slots, or raise --rate"
+// The prefix of the metrics' names chooses between requests and iterations.
+func (h *headline) duringRow(prefix string) row {
+	moreLoad := "raise --rate"
+	if h.columns[0].first().Config.WaitTime != nil {
+		moreLoad = "raise --connections"
+	}
+	r, advice := h.figures(prefix+"p99"), "move more slots, or "+moreLoad
 	for _, rec := range h.records() {
 		if slices.ContainsFunc(rec.Events, func(e results.Event) bool { return migrationOf(rec, e) == nil }) {
-			r.title = "p99 in events"
-			advice = "raise --rate"
+			r.title = strings.Replace(r.title, "migration", "events", 1)
+			advice = moreLoad
 		}
 	}
+	samples := assess.Named(r.metric).SampleName() + "s"
 	for i, c := range h.columns {
-		if slowest := c.slowest(); r.cells[i].text == "" && slowest.Known {
+		if slowest := c.slowest(prefix + "max"); r.cells[i].text == "" && slowest.Known {
 			r.cells[i].add("max "+slowest.String(), tables.FigureField(slowest))
-			h.qualify(&r.cells[i], "no_p99", "too few requests for a p99: "+advice)
+			h.qualify(&r.cells[i], "no_p99", "too few "+samples+" for a p99: "+advice)
 		} else if c.side != nil && len(orZero(c.side.Figure(r.metric)).Values) < c.side.Runs {
-			h.qualify(&r.cells[i], "some_runs", "only from the runs whose event had enough requests")
+			h.qualify(&r.cells[i], "some_runs", "only from the runs whose event had enough "+samples)
 		}
 	}
 	return r
 }
 
-// slowest returns the slowest request in the events of any run.
-func (c *column) slowest() assess.Figure {
-	f := c.figure("during.max")
+// slowest returns the highest value that a maximum has in any run.
+func (c *column) slowest(metric string) assess.Figure {
+	f := c.figure(metric)
 	if f.Known && c.side != nil {
 		f.Value = slices.Max(c.side.Figure(f.Metric).Values)
 	}

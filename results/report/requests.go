@@ -30,6 +30,10 @@ func requestsOf(rec *results.Record) (all []plannedRequest) {
 			weight = 1
 		}
 		steps, _ := fields["steps"].([]any)
+		if ofLine, isList := fields["iteration"].([]any); isList {
+			steps = ofLine
+			name = "" // it names no request
+		}
 		if len(steps) == 0 || fields["transaction"] == true { // each other step is a request
 			steps = []any{item}
 		}

@@ -52,6 +52,7 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		doc := &human.Document{Sections: []human.Section{
 			h.section(o.Width, room),
 			outageSection(rec),
+			h.iterationsSection(),
 			commands,
 			h.verdictSection(quiet, reasons),
 			departuresSection(rec, true),

@@ -26,7 +26,8 @@ func (c *column) summaryRow(columns string, own human.Cell) []human.Field {
 		With("method", tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return m.Strategy }))).
 		With("moved_slots", counts.MovedSlots).With("moved_keys", counts.MovedKeys).With("moved_bytes", counts.MovedBytes).
 		With("migration_median_of", tables.If(counts.MedianOfMoves > 0, counts.MedianOfMoves)).
-		With("checked_keys", tables.If(counts.CheckedKeys > 0, counts.CheckedKeys)).With("max_during_us", tables.FigureField(c.slowest()).Value)
+		With("checked_keys", tables.If(counts.CheckedKeys > 0, counts.CheckedKeys)).With("max_during_us", tables.FigureField(c.slowest("during.max")).Value).
+		With("iteration_max_during_us", tables.FigureField(c.slowest("during.iteration.max")).Value)
 	return tables.Select(columns, tables.WithFigures(row, c.summaryFigure, hasMigration(c)).Fields)
 }
 

@@ -151,6 +151,8 @@ func Limit(limitedBy string, t results.Target) string {
 		return "the server or the network"
 	case !t.Launched && limitedBy == results.LimitedByEither:
 		return "the server, network or connections"
+	case limitedBy == results.LimitedByWaitTime:
+		return "the wait time"
 	}
 	return "the " + human.Clean(limitedBy)
 }

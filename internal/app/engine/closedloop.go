@@ -15,6 +15,9 @@ import (
 // triesHalf reports whether a closed loop is preceded by one with half of its clients. That
 // must not change the mix of commands, nor add to what another program's command line sends.
 func (e *engine) triesHalf() bool {
+	if e.Wait.IsSet() { // their number is known to set the rate
+		return false
+	}
 	return e.shape.connections > 1 && !e.StreamPerClient && !e.workload.Verbatim() && !e.lacksCPUs()
 }
 
@@ -78,11 +81,16 @@ func (e *engine) fillLimit(m *measurement) {
 		return
 	}
 	totals := &e.rec.Totals
-	totals.LimitedBy = e.limitIn(inMeasurement, clients.Step{
+	step := clients.Step{
 		Connections: e.shape.connections,
 		Pipeline:    e.Pipeline,
 		PerSec:      totals.OpsPerSec,
 		Fastest:     time.Duration(1e3 * totals.Service.Min),
 		ClientBusy:  anyBusy(append(m.library.busyShares(), m.Tally.BusyShare...)),
-	})
+	}
+	if e.Wait.IsSet() {
+		totals.LimitedBy = limitOfWaiting(step, totals.Service)
+		return
+	}
+	totals.LimitedBy = e.limitIn(inMeasurement, step)
 }

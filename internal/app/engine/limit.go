@@ -25,7 +25,8 @@ func (g *generated) limit(load *request.Load) {
 	for i := range schedules {
 		schedules[i] = g.workload.Schedule(g.Arrival, i, len(schedules), g.shape.rate)
 	}
-	last := dueTime(schedules, g.Requests, g.shape.rate) + 1
+	each := g.workload.Grouping().PerArrival
+	last := dueTime(schedules, int64(math.Round(float64(g.Requests)/each)), g.shape.rate/each) + 1
 	if load.Nanos == 0 || last < load.Nanos {
 		load.Nanos = last
 	}

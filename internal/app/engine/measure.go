@@ -86,6 +86,9 @@ func (e *engine) measure(ctx context.Context) (err error) {
 
 // liveOf returns the progress of a measurement. ratePerSec is as for progress.LiveOf.
 func (e *engine) liveOf(m *measurement, ratePerSec float64) progress.Live {
+	if len(e.workload.Iterations()) > 0 {
+		ratePerSec = 0 // the count so far lacks the later steps, and would seem to be behind
+	}
 	recorded := progress.LiveOf(m.recorder, ratePerSec)
 	return func() progress.State {
 		s := recorded()

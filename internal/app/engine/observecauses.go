@@ -64,7 +64,7 @@ func NewReader(access targets.Access, addr string) redisclient.Client {
 func (e *engine) describeLoad() diagnosis.Load {
 	t := e.traffic.traits()
 	return diagnosis.Load{
-		Closed:     e.shape.closed,
+		Closed:     e.shape.saturates(),
 		Open:       t.hidden || e.timeline.Len() > 0,
 		Prefix:     t.prefix,
 		Alone:      !e.target.Attached(),

@@ -57,9 +57,10 @@ func fillOutcomes(rec *results.Record, o events.Outcomes) {
 // eventSetup returns what the events need of the measurement.
 func (e *engine) eventSetup(recorder *results.Recorder) events.Setup {
 	setup := events.Setup{
-		Recorder: recorder, Workers: e.driver.Workers(), Requests: e.Requests, Rate: e.shape.rate, Witness: e.watchesClients(),
+		Recorder: recorder, Workers: e.driver.Workers(), Requests: e.Requests, Rate: e.shape.expectedRate(), Witness: e.watchesClients(),
 		Changes: e.changes, Locks: e.locks, Tell: e.Hooks.Log, Mover: e.Hooks.Mover, Observe: e.observesMigrations(),
 		ProbeInterval: e.PauseProbe, Prefix: e.Prefix, Seed: e.Seed, ReloadsSlotMap: e.Plan.Driver == DriverGoRedis,
+		IterationShare: e.workload.Grouping().IterationShare,
 	}
 	if e.SelfTimed {
 		setup.Rate = 0

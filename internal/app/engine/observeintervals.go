@@ -40,7 +40,7 @@ func observeIntervals(_ context.Context, e *engine, m *measurement) (observer, e
 	known := *e.rec
 	known.Checks = slices.Clone(known.Checks)
 	known.Measured = time.Now()
-	known.Totals.AtSaturation = e.shape.closed
+	known.Totals.AtSaturation = e.shape.saturates()
 	f := &intervalFile{log: m.recorder.LogIntervals(file, &known), file: file}
 	m.hooks.Intervals = f.log
 	told := false

@@ -51,5 +51,7 @@ func (e *engine) recorderOptions(sampled request.Sink, disturbances results.Mome
 		Sampled:       sampled,
 		Moments:       disturbances,
 		Fills:         e.FillMisses,
+		Waits:         e.Wait.IsSet(),
+		Iterations:    e.workload.Iterations(),
 	}
 }

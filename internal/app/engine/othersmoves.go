@@ -23,7 +23,7 @@ func (e *engine) checksObserved() bool {
 // sparesLedger reports whether the run records no writes for a migration that may never come.
 // That takes 4 to 19 % of the load's CPU time, which a closed loop would lose in throughput.
 func (e *engine) sparesLedger() bool {
-	return e.shape.closed && !e.GatesLosses && !e.target.MayFailOver() && len(e.timeline.Watched()) == 0
+	return e.shape.saturates() && !e.GatesLosses && !e.target.MayFailOver() && len(e.timeline.Watched()) == 0
 }
 
 // observedToReadBack returns the slots that others have moved, if their writes were recorded.

@@ -33,6 +33,7 @@ import (
 	"slotbench/internal/app/engine/rollback"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
 	"slotbench/results"
 	"slotbench/targets"
@@ -92,6 +93,8 @@ type Config struct {
 	UntilEvents bool              // end the load shortly after the last event, but no later than after Duration
 	Strategy    targets.Strategy  // how slots move; "": the target's default
 	Seed        uint64
+	// Wait is the time for which each client of a closed loop waits after an operation.
+	Wait request.WaitTime
 	// RateLimit is the highest rate that the user has chosen for the load; 0: none.
 	RateLimit float64
 	// StreamPerClient gives an open loop a stream for each client, as a closed
@@ -207,7 +210,7 @@ type Plan struct {
 	// HidesRedirects is true if the load's driver does not report redirects.
 	HidesRedirects bool
 	// MigrateForP99 repeats the migration of Migrate until it has met enough requests for a p99,
-	// if the run finds its own rate. Runs at a given rate stay comparable with stored ones.
+	// if the run has no given rate. Runs at a given rate stay comparable with stored ones.
 	MigrateForP99 bool
 	// Participant, if not nil, makes this run send its load in interleaved slices with other
 	// runs.

@@ -47,7 +47,7 @@ func preloadersOn(target targetstate.Target, loadConnections int) int {
 // steadyRate returns the rate whose steady state the preload creates, or 0 if it is unknown.
 func (e *engine) steadyRate() float64 {
 	if len(e.Phases) == 0 {
-		return e.shape.rate
+		return e.shape.expectedRate()
 	}
 	first, err := e.measuredPhases()[0].Profile(e.capacity())
 	if err != nil {

@@ -93,6 +93,9 @@ func (e *engine) recordedConfig() results.Config {
 	if !e.SelfTimed {
 		c.ValueBytes = e.workload.ValueBytes()
 	}
+	if e.Wait.IsSet() {
+		c.WaitTime = &results.WaitTime{MinSeconds: e.Wait.Min.Seconds(), MaxSeconds: e.Wait.Max.Seconds()}
+	}
 	if e.Reads != nil {
 		c.ReadFrom = string(e.Reads.From)
 	}

@@ -17,7 +17,14 @@ type shape struct {
 	drain       time.Duration // shorter in trials
 
 	streamPerClient bool
+	waitingRate     float64 // the most that clients with a wait time send; 0: they have none
 }
+
+// saturates reports whether the load is sent as fast as the target answers.
+func (s shape) saturates() bool { return s.closed && s.waitingRate == 0 }
+
+// expectedRate returns the rate for which to plan, or 0 if only the target decides it.
+func (s shape) expectedRate() float64 { return max(s.rate, s.waitingRate) }
 
 func shapeOf(c *Config) shape {
 	return shape{

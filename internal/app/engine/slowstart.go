@@ -32,8 +32,12 @@ func (e *engine) slowStart(ctx context.Context) error {
 	throttle := redisclient.NewThrottle(e.statement.SlowStartPerSec())
 	gauge := memory.NewGauge()
 	sources := make([]request.Source, min(e.shape.streams(), slowStartStreams))
+	first := 0 // agents look for the keys only in the measurement's streams, and dealt keys have no others
+	if len(e.workload.Iterations()) > 0 && e.coordinator == nil && !e.workload.DealsOut() {
+		first = e.newStreams(e.shape.streams()) // a step may expect that its {unique} is new
+	}
 	for i := range sources {
-		sources[i] = e.workload.Stream(i * e.shape.streams() / len(sources))
+		sources[i] = e.workload.Stream(first + i*e.shape.streams()/len(sources))
 	}
 	requests := preflight.SlowStartRequests
 	if e.Requests > 0 {
@@ -42,8 +46,15 @@ func (e *engine) slowStart(ctx context.Context) error {
 	sink := e.sink(sinks.All{}, false) // the run must know all its writes, to read them back and remove them
 	var r request.Request
 	var replies, replyBytes float64
-	for i, began := 0, time.Now(); i < requests && time.Since(began) < preflight.SlowStartTime; i++ {
-		if !sources[i%len(sources)].Next(&r) || e.workload.Ops()[r.Op].Waits || (r.Write && !memory.MeasuresGrowth()) {
+	var source request.Source
+	for i, began := 0, time.Now(); ; i++ {
+		if !r.HasNextStep() { // half an iteration might leave a lock behind
+			if i >= requests || time.Since(began) >= preflight.SlowStartTime {
+				break
+			}
+			source = sources[i%len(sources)]
+		}
+		if !source.Next(&r) || e.workload.Ops()[r.Op].Waits || (r.Write && !memory.MeasuresGrowth()) {
 			continue
 		}
 		if err := cmp.Or(throttle.Wait(ctx), gauge.Admit(ctx)); err != nil {

@@ -88,7 +88,7 @@ func (e *engine) state(ctx context.Context, target targetstate.Target, planning 
 		run.InFlight = max(run.InFlight, e.inFlight)
 	}
 	run.UntilEvents = e.UntilEvents
-	run.EventTimes = e.timeline.Forecast(ctx, e.shape.rate, run.PreloadIn)
+	run.EventTimes = e.timeline.Forecast(ctx, e.shape.expectedRate(), run.PreloadIn)
 	if target.RoundTrip > 0 {
 		run.EventTimes.Checks += 2 * planning.Seconds() // once for the question or the warning
 	}
@@ -160,7 +160,7 @@ func (e *engine) loadPhases() []preflight.Phase {
 // phasesAt returns the phases of a load with a shape. capacity is the result of the
 // probe, or 0 before it.
 func (c *Config) phasesAt(s shape, capacity float64) (all []preflight.Phase) {
-	rate := s.rate
+	rate := s.expectedRate()
 	probes := c.Rate == RateProbe && capacity == 0
 	if probes {
 		all = append(all, preflight.Phase{Name: preflight.PeakSearch, Seconds: c.Probe.Seconds()})
@@ -193,7 +193,7 @@ func (c *Config) phasesAt(s shape, capacity float64) (all []preflight.Phase) {
 		return all
 	}
 	if warmsUp {
-		add("warm-up", rate, rate*c.Warmup.Seconds(), c.Warmup.Seconds())
+		add("warm-up", rate, s.rate*c.Warmup.Seconds(), c.Warmup.Seconds())
 	}
 	requests, seconds := rate*s.duration.Seconds(), s.duration.Seconds()
 	if limit := float64(c.Requests); limit > 0 && (requests == 0 || limit < requests) {
@@ -202,7 +202,7 @@ func (c *Config) phasesAt(s shape, capacity float64) (all []preflight.Phase) {
 			seconds = limit / rate
 		}
 	}
-	if c.RateIsCap { // the target may take far fewer, so its memory is watched as in a closed loop
+	if c.RateIsCap || c.Wait.IsSet() { // the target may take far fewer, so its memory is watched as in a closed loop
 		requests = float64(c.Requests)
 	}
 	add("measurement", rate, requests, seconds)
@@ -264,6 +264,9 @@ func (e *engine) sendWithinBudget(ctx context.Context, load request.Load, r *str
 		e.memoryLow(usedUp)
 		return request.Tally{}, usedUp
 	}
+	// Each stream ends the iteration that it has begun, and the budget must hold those steps too.
+	steps := int64(e.workload.Grouping().MostSteps)
+	requests = max(1, requests/steps, requests-int64(r.Streams)*(steps-1))
 	load.Requests = requests
 	tally, err := e.sendAsIs(ctx, load, sink, hooks)
 	if float64(tally.Sent) >= usedUpShare*float64(requests) {

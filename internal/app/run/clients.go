@@ -3,13 +3,11 @@ package run
 import (
 	"cmp"
 	"math"
-	"slices"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/load/clients"
 	"slotbench/results"
-	"slotbench/workloads"
 )
 
 // setClients says which of threads and connections the run chooses itself.
@@ -24,7 +22,7 @@ func (s *Setup) setClients() error {
 	}
 	// The presets repeat the default. In the user's own workload, the number is a choice.
 	suggested := s.Spec.Run.Connections
-	usual := s.Given == nil && suggested == runconfig.DefaultConnections && slices.Contains(workloads.Names(), s.Workload)
+	usual := s.isPreset() && suggested == runconfig.DefaultConnections
 	p.GivenConnections = s.Connections != 0 || (suggested != 0 && !usual)
 	p.ChoosesConnections = !p.GivenConnections && !p.SelfTimed && s.Client.Driver == engine.DriverWire // a library's pool is part of what is measured
 	// Agents have round trips of their own.

@@ -66,6 +66,8 @@ func (s *Setup) whyUnmeasured(metric string) (why string, certain bool) {
 		noReceivers = "it is about messages, and the workload has no receivers"
 	)
 	switch {
+	case strings.Contains(metric, "iteration.") && len(p.Workload.Iterations()) == 0:
+		return "the workload has no iteration; see loadgen help users-and-iterations", true
 	case s.needsOthersMigration(metric):
 		return "it needs somebody else to move slots during the measurement", false
 	case describesMove(metric) && !migrates, metric == "pause" && !migrates && !interrupts:

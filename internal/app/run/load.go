@@ -19,6 +19,7 @@ func (s *Setup) setRate() error {
 		c.Rate = *s.Rate
 	case s.Arrival == string(workloads.Closed):
 		c.Rate = 0
+	case s.IsTrial && lists.ValueOr(suggested.Rate, 0) == 0: // a trial at a rate needs the arrivals of an open loop
 	case s.Arrival == "" && suggested.Rate != nil:
 		c.Rate = *suggested.Rate
 		c.RatePerNode = suggested.RatePerNode
@@ -58,7 +59,10 @@ func (s *Setup) setLength() error {
 	c, suggested := &s.Plan.Config, s.Spec.Run
 	s.Client.Fit(client.Remote(s.System.Hosts()), c.Connections, max(len(s.clientCPUs), len(s.division.Load)))
 	c.Threads = s.Client.Workers()
-	c.Pooled = suggested.Pooled
+	c.Pooled = suggested.Pooled && !c.Wait.IsSet()
+	if c.Wait.IsSet() && s.isPreset() {
+		suggested.Requests = 0 // they are meant for full speed, and might take days
+	}
 	if c.Requests == 0 && c.Duration == 0 {
 		c.Requests = suggested.Requests
 		if suggested.Duration != "" {
@@ -88,7 +92,6 @@ func (s *Setup) setLength() error {
 func (s *Setup) setPhases() error {
 	c, spec := &s.Plan.Config, s.Spec
 	closed := s.Arrival == string(workloads.Closed)
-	timed := s.Rate != nil || s.Duration != 0 || s.Requests != 0
 	if len(s.Phases) > 0 {
 		spec.Phases = nil
 		for _, text := range s.Phases {
@@ -101,13 +104,13 @@ func (s *Setup) setPhases() error {
 		if err := workloads.ValidatePhases(spec.Phases); err != nil {
 			return app.Usagef("--phase: %w", err)
 		}
-	} else if timed || closed {
-		spec.Phases = nil // a rate or length on the command line replaces the workload's phases
+	} else if s.dropsPhases() {
+		spec.Phases = nil
 	}
 	if len(spec.Phases) == 0 {
 		return nil
 	}
-	if timed {
+	if s.isTimed() {
 		return app.Usagef("--phase cannot be combined with --rate, --duration or --requests: each phase sets its own rate and duration")
 	}
 	if closed {
@@ -129,6 +132,12 @@ func (s *Setup) setPhases() error {
 	}
 	return nil
 }
+
+// isTimed reports whether the command line has a rate or a length.
+func (s *Setup) isTimed() bool { return s.Rate != nil || s.Duration != 0 || s.Requests != 0 }
+
+// dropsPhases reports whether the command line replaces the workload's phases with a steady load.
+func (s *Setup) dropsPhases() bool { return s.isTimed() || s.Arrival == string(workloads.Closed) }
 
 // setRateLimit sets the limit for what a run sends outside its load. Only a rate that
 // the user has chosen counts as one.

@@ -44,6 +44,8 @@ type Options struct {
 	SystemFlags []string
 	// NeedsCluster makes the run refuse an attached server that is no cluster.
 	NeedsCluster bool
+	// IsTrial is set by an experiment that sets the pace of its loads, whatever the workload's wait time.
+	IsTrial bool
 	// Line is set if the run is a part of another program's command line.
 	Line *preflight.Line
 
@@ -62,6 +64,7 @@ type Options struct {
 
 	Rate     *float64
 	Arrival  string
+	WaitTime string
 	Warmup   *time.Duration
 	Phases   []string
 	ReadFrom string
@@ -91,6 +94,8 @@ type Options struct {
 func (o Options) ClosedLoop(length, warmup time.Duration) Options {
 	o.Rate = nil
 	o.Arrival = string(workloads.Closed)
+	o.WaitTime = ""
+	o.IsTrial = true
 	o.Requests = 0
 	o.Phases = nil
 	o.ConnectRamp = 0

@@ -110,7 +110,7 @@ func (s *Setup) Compile() error {
 	if s.Plan.Workload, err = s.compileUnder(s.Plan.Prefix); err != nil {
 		return app.Usage(err)
 	}
-	s.Plan.Notices = append(s.unreachedKeys(), s.coresNotices()...)
+	s.Plan.Notices = slices.Concat(s.unreachedKeys(), s.coresNotices(), s.flowNotices())
 	if foreign := s.System.ForeignArgs; len(foreign) > 0 {
 		names := human.Enumerate(lists.Map(foreign, system.OptionName), "and")
 		s.Plan.Notices.Add(settingsIgnored.Newf("it runs without --server-arg %s, which only other products take", names).About(names))
@@ -122,7 +122,7 @@ func (s *Setup) Compile() error {
 	if s.Client.External() && slices.Contains(s.Plan.Workload.Commands(), "EXEC") {
 		return app.Usagef("workload %s has transactions, which only --driver wire and go-redis send", s.Plan.Name)
 	}
-	return nil
+	return s.checkFlowDriver()
 }
 
 // compileUnder returns the workload with a prefix before its keys.

@@ -28,6 +28,7 @@ var loadRows = []row{
 	{name: "loadgen run on replicas", rights: "loadgen run, --read-from", on: clusters, ci: tls, check: readFromReplicas},
 	{name: "loadgen run with subscribers", rights: "loadgen run, +spublish +ssubscribe &*", on: anywhere, ci: cluster, check: subscribers},
 	{name: "loadgen run with a migration", rights: "loadgen run, --migrate", on: clusters, ci: least, check: migration},
+	{name: "loadgen run with iterations", rights: "loadgen run, --migrate", on: clusters, ci: cluster, check: iterations},
 	{name: "loadgen run with a failover", rights: "loadgen run, failover", on: clusters, ci: least, check: failover},
 	{name: "loadgen run spares writers", rights: "loadgen run, failover", on: only(sentinel), ci: sentinel, check: func(s *site) {
 		s.says(s.start("loadgen run URL --event 'at=1s failover node=0'"+small).wait(2), "other clients write")
@@ -99,6 +100,15 @@ func migration(s *site) {
 	s.dryRun(line)
 	s.run(line)
 	s.countMigrations()
+}
+
+// iterations fails if a GET overtakes its SET, since it then misses.
+func iterations(s *site) {
+	s.write("login.yaml", `{name: login, keys: 1, commands: {send: [iteration: [
+  "SET s:{unique} {unique}", {command: "GET s:{unique}", expect: "{unique}"}]]}}`)
+	s.run("loadgen run URL CONSENT -w login.yaml --rate 300 --warmup 0s --duration 3s --event 'at=100ms migrate slots=0-39 to=1'" + patient)
+	totals := s.succeeded()[0].Totals
+	s.want("steps of completed iterations", 2*totals.Iterations.All.Completed, totals.Requests)
 }
 
 func (s *site) countMigrations() {

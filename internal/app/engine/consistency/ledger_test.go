@@ -70,6 +70,11 @@ func waited(r *request.Request) *request.Request {
 	return r
 }
 
+func unexpected(r *request.Request) *request.Request {
+	r.MarkUnexpected()
+	return r
+}
+
 // unreplicated marks a write as one that reached too few replicas in time, and
 // returns it.
 func unreplicated(r *request.Request) *request.Request {
@@ -108,6 +113,7 @@ func TestLedgerJudges(t *testing.T) {
 		"unknown, arrived":           {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, value(0, 2), FoundUnknown},
 		"unreplicated, lost":         {[]*request.Request{set(ok, 1, 2, 0, 1), unreplicated(set(request.Failed, 3, 4, 0, 2))}, value(0, 1), FoundUnknown},
 		"unreplicated, kept":         {[]*request.Request{set(ok, 1, 2, 0, 1), unreplicated(set(request.Failed, 3, 4, 0, 2))}, value(0, 2), FoundUnknown},
+		"unexpected reply":           {[]*request.Request{set(ok, 1, 2, 0, 1), unexpected(set(ok, 3, 4, 0, 2))}, value(0, 2), FoundUnknown},
 		"replicated":                 {[]*request.Request{waited(set(ok, 1, 2, 0, 1)), waited(set(ok, 3, 4, 0, 2))}, value(0, 1), FoundLost},
 		"unknown, did not arrive":    {[]*request.Request{set(ok, 1, 2, 0, 1), set(unknown, 3, 9, 0, 2)}, value(0, 1), FoundUnknown},
 		"unknown may come late":      {[]*request.Request{set(unknown, 1, 2, 0, 1), set(ok, 3, 4, 0, 2)}, value(0, 1), FoundUnknown},

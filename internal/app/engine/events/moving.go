@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -177,7 +178,7 @@ func (m *moving) isEnough(passes int) bool {
 	case !m.step.forP99:
 		return elapsed >= m.step.For
 	}
-	needed := requestsForP99 / m.setup.Rate
+	needed := requestsForP99 / m.setup.Rate / cmp.Or(m.setup.IterationShare, 1)
 	at, _ := m.step.Due(m.timeline.duration)
 	backAndForth := 2 * elapsed / time.Duration(passes)
 	expected := max(elapsed.Seconds()*needed/m.total.Seconds(), (elapsed + backAndForth).Seconds())

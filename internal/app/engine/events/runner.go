@@ -50,6 +50,8 @@ type Setup struct {
 	Workers  int     // of the load's driver
 	Requests int64   // number of requests after which the load ends; 0: none
 	Rate     float64 // of the load; 0: it has none in advance, as a closed loop or a replay
+	// IterationShare is the number of iterations for each request; 0: the load has none.
+	IterationShare float64
 	// Witness makes the Runner look for outages in the load's own requests.
 	Witness bool
 	// Observe makes it look for migrations that others make. It needs Witness.

@@ -25,6 +25,10 @@ type flight struct {
 	stream  int
 	replyAt int64
 	endsAt  int64 // at its reply or its timeout
+
+	iteration *request.Iteration // nil outside iterations
+	later     []*flight          // the steps after this one
+	wait      int64              // of its client, after the last step
 }
 
 // turn is the time at which a stream makes its next requests.
@@ -59,7 +63,11 @@ func newPhase(d *Driver, load request.Load) *phase {
 	}
 	for stream := range load.Streams {
 		p.left = append(p.left, load.Share(stream))
-		p.plan(stream, p.now())
+		at := p.now()
+		if waits := load.Streams[stream].Waits; waits != nil {
+			at += waits.First()
+		}
+		p.plan(stream, at)
 	}
 	return p
 }
@@ -87,6 +95,9 @@ func (p *phase) run(ctx context.Context) request.Tally {
 	}
 	if ctx.Err() != nil {
 		p.tally.Aborted = context.Cause(ctx).Error()
+	}
+	if p.load.Streams[0].Waits != nil && p.load.Requests == 0 && ctx.Err() == nil {
+		time.Sleep(time.Duration(p.load.Nanos - p.now())) // the last waits
 	}
 	p.tally.DrainEnd = p.now()
 	return p.tally
@@ -141,11 +152,43 @@ func (p *phase) issue(t turn, now int64) {
 		p.left[t.stream]--
 		p.pending[t.stream]++
 		p.tally.End = t.at
+		p.planFollowUps(f)
 		p.backlog = append(p.backlog, shift(&p.spare))
 	}
 	if !p.load.Closed() || p.pending[t.stream] == 0 {
 		p.plan(t.stream, now+nap)
 	}
+}
+
+// planFollowUps gives a new request the other steps of its iteration, and the wait after them.
+func (p *phase) planFollowUps(first *flight) {
+	stream := p.load.Streams[first.stream]
+	first.iteration, first.later = nil, nil
+	if stream.Waits != nil {
+		first.wait = stream.Waits.After(first.Op)
+	}
+	if step := first.Step(); step != nil {
+		first.iteration = new(request.NewIteration(step))
+	}
+	for f := first; f.HasNextStep(); p.left[f.stream]-- {
+		f = &flight{stream: f.stream, iteration: f.iteration, wait: f.wait}
+		stream.Source.Next(&f.Request)
+		first.later = append(first.later, f)
+	}
+}
+
+// continueIteration makes the step after one that has ended due, unless the iteration ends too.
+func (p *phase) continueIteration(f *flight) {
+	f.iteration.Add(&f.Request, len(f.later) > 0)
+	if f.iteration.Ended {
+		return
+	}
+	next := f.later[0]
+	next.later = f.later[1:]
+	next.Due = f.Done
+	next.Outcome = request.Outcome{Ready: f.Done, Node: -1}
+	p.pending[f.stream]++
+	p.backlog = slices.Insert(p.backlog, 0, next)
 }
 
 // write puts a request into its queue.
@@ -189,7 +232,7 @@ func (p *phase) receive(f *flight, now int64) {
 	}
 	p.record(f, now)
 	if p.load.Closed() && p.pending[f.stream] == 0 {
-		p.plan(f.stream, now)
+		p.plan(f.stream, now+f.wait)
 	}
 }
 
@@ -209,6 +252,9 @@ func (p *phase) giveUp(now int64) {
 // record passes a request to the sink: as a batch wherever the wire driver would use one.
 func (p *phase) record(f *flight, now int64) {
 	f.Done = now
+	if f.iteration != nil {
+		p.continueIteration(f)
+	}
 	p.pending[f.stream]--
 	p.spare = append(p.spare, f)
 	if !p.load.Closed() || p.load.Pipeline == 1 || f.Form != nil || !f.Status.Succeeded() {

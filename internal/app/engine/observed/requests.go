@@ -16,6 +16,8 @@ type period struct {
 	response *hdrhistogram.Histogram
 	// redirected holds the response times of redirected requests, until a trail settles them.
 	redirected *hdrhistogram.Histogram
+	// These two are the same for the durations of iterations.
+	iterations, redirectedIterations durations
 }
 
 // counts is a period without its response times.
@@ -77,6 +79,8 @@ func (p *period) absorb(next *period) {
 		p.redirected.Merge(next.redirected)
 		next.redirected.Reset()
 	}
+	p.iterations.absorb(&next.iterations)
+	p.redirectedIterations.absorb(&next.redirectedIterations)
 	next.counts = counts{}
 }
 
@@ -89,6 +93,7 @@ func (p *period) window(origin time.Time) *results.Window {
 	w := &results.Window{
 		AtSeconds: max(0, p.from.Sub(origin).Seconds()), Seconds: p.until.Sub(p.from).Seconds(),
 		Requests: p.requests, Errors: p.errors, Samples: p.response.TotalCount(),
+		Iterations: p.iterations.latency(),
 	}
 	w.OpsPerSec = float64(p.requests-p.errors) / w.Seconds
 	micros := func(percent float64) *float64 {
@@ -139,6 +144,9 @@ func (c *collector) Record(worker int, r *request.Request) {
 	p.requests++
 	if r.Write {
 		p.writes++
+	}
+	if r.Iteration != nil {
+		p.timeIteration(r)
 	}
 	redirected := r.Redirected() && !c.own[r.Slot]
 	switch {

@@ -26,11 +26,15 @@ type trail struct {
 type slice struct {
 	counts
 	bars, redirected []hdrhistogram.Bar
+
+	iterations, redirectedIterations durations
 }
 
 // cut returns a period as a slice, and empties it.
 func (p *period) cut() slice {
-	s := slice{p.counts, hdr.Bars(p.response), hdr.Bars(p.redirected)}
+	s := slice{counts: p.counts, bars: hdr.Bars(p.response), redirected: hdr.Bars(p.redirected)}
+	s.iterations.absorb(&p.iterations)
+	s.redirectedIterations.absorb(&p.redirectedIterations)
 	p.counts = counts{}
 	p.response.Reset()
 	p.redirected.Reset()
@@ -40,6 +44,8 @@ func (p *period) cut() slice {
 // append adds the slice that follows.
 func (p *period) append(s slice) {
 	p.add(s.counts)
+	p.iterations.add(s.iterations)
+	p.redirectedIterations.add(s.redirectedIterations)
 	for _, bar := range s.bars {
 		_ = p.response.RecordValues(bar.From, bar.Count) // cannot fail: it comes from the same range
 	}
@@ -100,6 +106,7 @@ func (t *trail) settle(p *period, belongs func(slice) bool) {
 		}
 		s.redirects = results.Redirects{}
 		s.redirected = nil
+		cause.iterations.absorb(&s.redirectedIterations)
 		p.append(s)
 		t.slices = t.slices[1:]
 	}

@@ -90,7 +90,8 @@ func examples(w *workloads.Workload, each int, preloads bool) [][]byte {
 	if preloads || !w.HasCommands() {
 		return frames
 	}
-	return frames[:each*len(w.Spec().Commands.Send)]
+	requests := lists.SumOf(w.Spec().Commands.Send, func(l workloads.Line) int { return max(1, len(l.Iteration)) })
+	return frames[:each*requests]
 }
 
 func asArguments(words [][]byte) []any {

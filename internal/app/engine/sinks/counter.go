@@ -31,7 +31,7 @@ func (c *Counter) Record(worker int, r *request.Request) {
 	}
 	shard := &c.shards[worker]
 	shard.ended.Add(1)
-	shard.flow.Add(r.Due, r.Done, 1, r.Status.Succeeded())
+	shard.flow.Add(r.Arrival(), r.Done, 1, r.Status.Succeeded())
 	if !r.Status.Succeeded() {
 		shard.errors.Add(1)
 		shard.note(r)

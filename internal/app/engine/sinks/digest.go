@@ -44,7 +44,7 @@ func (d *Digest) Record(worker int, r *request.Request) {
 	}
 	shard := &d.shards[worker]
 	shard.Requests++
-	shard.Sum += mixKey(mixIdentity(r.Stream, r.Op, r.Seq)^mixSizes(d.planned(r.Due), size, r.KeyLen), r.Key())
+	shard.Sum += mixKey(mixIdentity(r.Stream, r.Op, r.Seq)^mixSizes(d.planned(r.Arrival()), size, r.KeyLen), r.Key())
 }
 
 // RecordBatch adds the requests of a batch that were written.

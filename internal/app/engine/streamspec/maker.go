@@ -56,6 +56,8 @@ func (m *Maker) Streams(r *Spec, index, agents int) ([]request.Stream, error) {
 			streams[j].Schedule = m.workload.PhaseSchedule(r.Arrival, profile, r.Number, i, r.Streams)
 		case r.Rate > 0:
 			streams[j].Schedule = m.workload.Schedule(r.Arrival, i, r.Streams, r.Rate)
+		case r.Wait.IsSet():
+			streams[j].Waits = newWaits(m.workload, r, i)
 		}
 	}
 	return streams, nil

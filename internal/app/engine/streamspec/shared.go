@@ -39,6 +39,7 @@ type lockedSource struct {
 type rotation struct {
 	streams    []lockedSource
 	next, step int
+	held       *lockedSource // stays locked until the client has all steps of an iteration
 }
 
 // lockNext returns the stream whose turn it is. The caller must unlock it.
@@ -51,9 +52,15 @@ func (c *rotation) lockNext() *lockedSource {
 
 // Next implements request.Source.
 func (c *rotation) Next(r *request.Request) bool {
-	s := c.lockNext()
-	defer s.Unlock()
-	return s.source.Next(r)
+	if c.held == nil {
+		c.held = c.lockNext()
+	}
+	more := c.held.source.Next(r)
+	if !more || !r.HasNextStep() {
+		c.held.Unlock()
+		c.held = nil
+	}
+	return more
 }
 
 // NextBatch implements request.BatchSource.

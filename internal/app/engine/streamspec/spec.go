@@ -36,6 +36,7 @@ type Spec struct {
 	Phase    *workloads.Phase // a phase whose rate is used instead of Rate; nil: Rate is used
 	Capacity float64          // the measured capacity, for a Phase whose rate is a share of it
 	Number   int              // index of the phase
+	Wait     request.WaitTime // of the clients of a closed loop
 
 	// Trace replaces the workload's streams with those of a trace, and
 	// Removal with streams that remove the run's keys. At most one of them

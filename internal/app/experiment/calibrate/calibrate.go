@@ -31,6 +31,7 @@ type Experiment struct {
 // Prepare implements experiment.Experiment. The experiment keeps a file, and no
 // folder.
 func (e *Experiment) Prepare(runner *run.Runner) (_ string, err error) {
+	e.Options.IsTrial = true
 	if e.setup, err = runner.Resolve(e.Options); err != nil {
 		return "", err
 	}

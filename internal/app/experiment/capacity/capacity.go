@@ -62,6 +62,7 @@ func (e *Experiment) blame(s *System, err error) error {
 
 func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 	options := s.Options
+	options.IsTrial = true
 	s.search = e.Search
 	slots := lists.ValueOr(options.Migrate, engine.DefaultMigrate)
 	switch {
@@ -81,6 +82,11 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 	}
 	if len(s.setup.Plan.Events) > 0 {
 		return app.Usagef("workload %s has events: a search cannot repeat them", s.setup.Workload)
+	}
+	for _, o := range e.Search.Objectives {
+		if o.IsOfIterations() && len(s.setup.Plan.Workload.Iterations()) == 0 {
+			return app.Usagef("--slo %s: workload %s has no iteration; see loadgen help users-and-iterations", o, s.setup.Workload)
+		}
 	}
 	for _, other := range e.Systems {
 		s.setup.Plan.Command = run.HidePasswords(s.setup.Plan.Command, other.Options.System.Target, other.Options.System.Redacted())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"slotbench/internal/app/experiment/capacity/search"
 	"slotbench/internal/base/lists"
@@ -179,10 +180,11 @@ func (r *Report) curves() (all []curve) {
 
 // metricOf returns a metric of a trial in microseconds, or NaN if it has too few requests.
 func metricOf(t results.CapacityTrial, metric string) float64 {
-	if t.Response.Count < max(1, leastSamples[metric]) {
+	o := search.Objective{Metric: metric}
+	if o.Times(t).Count < max(1, leastSamples[strings.TrimPrefix(metric, "iteration.")]) {
 		return math.NaN()
 	}
-	return search.Objective{Metric: metric}.Of(t.Response)
+	return o.Of(o.Times(t))
 }
 
 func lengthOf(t results.CapacityTrial) string {
@@ -230,7 +232,7 @@ func latencyChart(title string, curves []curve, metrics []string, objectives []s
 
 // pointsSection lists what the charts draw.
 func pointsSection(curves []curve) human.Section {
-	t := human.NewTable(slices.Concat([]string{"", "target rate"}, drawnMetrics, []string{"SLO", "trial"})...).
+	t := human.NewTable(slices.Concat([]string{"", "target rate"}, drawnMetrics, []string{"SLO", "trial", "iteration p99"})...).
 		Texts(2+len(drawnMetrics), 3+len(drawnMetrics))
 	for _, c := range curves {
 		for _, trial := range c.trials {
@@ -244,7 +246,12 @@ func pointsSection(curves []curve) human.Section {
 				row = append(row, tables.CellsIf(!math.IsNaN(micros), cell)...)
 			}
 			row = append(row, human.Shown(cmp.Or(trial.Why, "met")).With("passed", trial.Passed).With("why", trial.Why))
-			t.Put(append(row, human.Shown(lengthOf(trial)).With("hold", trial.Hold))...)
+			row = append(row, human.Shown(lengthOf(trial)).With("hold", trial.Hold))
+			iterations := human.Shown("")
+			if micros := metricOf(trial, "iteration.p99"); !math.IsNaN(micros) {
+				iterations = human.Shown(report.LatencyText(*trial.Iterations, micros)).With("iteration_p99_us", micros)
+			}
+			t.Put(append(row, iterations)...)
 		}
 	}
 	return human.Section{Only: human.OffTerminal, Title: "The points of the curves", Table: t.Named("points").WithoutEmpty(),

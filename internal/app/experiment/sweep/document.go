@@ -41,10 +41,23 @@ func (r *Result) Document() *human.Document {
 	for _, metric := range lists.Where(r.others(), isOccasional) {
 		others = append(others, r.chart(metric))
 	}
-	doc.Sections = append(doc.Sections, r.sheet(),
+	doc.Sections = append(doc.Sections, r.iterationsSection(), r.sheet(),
 		human.Section{Only: human.OffTerminal, Title: "Other metrics", Charts: others},
 		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)})
 	return doc
+}
+
+// iterationsSection returns the iterations of each point by their names.
+func (r *Result) iterationsSection() human.Section {
+	var all []tables.Measured
+	for _, p := range r.points() {
+		name := r.Varied[0].at(p.Value)
+		if len(r.Curves) > 1 {
+			name = p.curve.Name + " at " + name
+		}
+		all = append(all, tables.Measured{System: name, Runs: p.runs})
+	}
+	return tables.Iterations(all...)
 }
 
 var (
@@ -103,6 +116,9 @@ func (r *Result) chart(metric string) plot.Curves {
 	c.Description = c.Title + "; the tables hold the same numbers."
 	if m.Unit == compare.PerSecond {
 		c.Y.Label = "ops/s"
+		if metric == "iteration.rate" {
+			c.Y.Label = "iterations/s"
+		}
 	}
 	xs, shape := setting.numbers(), plot.Joined
 	if xs == nil {
@@ -306,13 +322,16 @@ func (r *Result) notes() []string {
 func (r *Result) loadText() string {
 	c := r.sample.Config
 	load := "closed loop"
-	if !r.sample.Totals.AtSaturation {
+	if !assess.IsClosedLoop(r.sample) {
 		load = "open loop"
 	}
 	add := func(flag, text string) {
 		if !slices.ContainsFunc(r.Varied, func(s Setting) bool { return s.Name == flag }) {
 			load += ", " + text
 		}
+	}
+	if c.WaitTime != nil {
+		add("wait-time", "wait time "+c.WaitTime.String())
 	}
 	if c.RatePerSec > 0 {
 		add("rate", human.Ops(c.RatePerSec))

@@ -50,7 +50,9 @@ func read(dir string) (experiment.Report, error) {
 }
 
 // Output implements experiment.Report.
-func (r *Report) Output() output.Report { return experiment.Output(r, r.Folder, tables.SheetName) }
+func (r *Report) Output() output.Report {
+	return experiment.Output(r, r.Folder, tables.SheetName, tables.IterationsName)
+}
 
 // JSON implements experiment.Content.
 func (r *Result) JSON() any {

@@ -174,7 +174,7 @@ func (e *Experiment) chooseMetric() error {
 	switch {
 	case e.Primary != nil:
 		e.plan.Metric = e.Primary.Name
-	case first.isClosed():
+	case first.isClosed() && !first.setup.Plan.Wait.IsSet():
 		e.plan.Metric = throughput
 	default:
 		e.plan.Metric = p99
@@ -211,6 +211,8 @@ func (e *Experiment) whyNoTurns() string {
 		switch {
 		case !p.isSteady():
 			return "events, phases and a number of requests need whole runs"
+		case p.setup.WhyNoTurns() != "":
+			return p.setup.WhyNoTurns()
 		case p.Options.Warmup != nil, p.Options.Duration != e.points[0].Options.Duration:
 			return "runs with a warm-up or a duration of their own cannot be split"
 		case p.setup.Agents.Shared(), p.Options.Metrics != "":

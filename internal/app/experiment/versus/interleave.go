@@ -38,7 +38,7 @@ func whyNoTurns(s *run.Setup) string {
 	case s.Agents.Shared():
 		return "agents cannot interleave systems"
 	}
-	return ""
+	return s.WhyNoTurns()
 }
 
 // AdaptsToLoad says why a system that needs time to start its threads gets whole runs.

@@ -16,15 +16,23 @@ import (
 	"slotbench/results/assess"
 )
 
-// Objective is an upper limit for one metric of the response time.
+// Objective is an upper limit for one metric of the response time, or of the iterations' duration.
 type Objective struct {
-	Metric    string // one of assess.Quantiles
+	Metric    string // one of assess.Quantiles, perhaps after iterationPrefix
 	Limit     time.Duration
 	Inclusive bool // the limit itself meets the objective
 }
 
+const iterationPrefix = "iteration."
+
+// metricNames returns the sorted names of the metrics that an objective may limit.
+func metricNames() []string {
+	ofRequests := slices.Sorted(slices.Values(assess.Quantiles))
+	return append(ofRequests, lists.Map(ofRequests, func(name string) string { return iterationPrefix + name })...)
+}
+
 // gateMetrics describes the metrics to the parser.
-var gateMetrics = gate.Table(lists.Map(slices.Sorted(slices.Values(assess.Quantiles)), func(name string) gate.Metric {
+var gateMetrics = gate.Table(lists.Map(metricNames(), func(name string) gate.Metric {
 	return gate.Metric{Name: name, Unit: gate.Micros, OneSided: true}
 }))
 
@@ -48,6 +56,25 @@ func ParseObjectives(text string) ([]Objective, error) {
 	return all, nil
 }
 
+// IsOfIterations reports whether the objective limits the duration of iterations.
+func (o Objective) IsOfIterations() bool { return strings.HasPrefix(o.Metric, iterationPrefix) }
+
+// Times returns those times of a trial that the objective limits.
+func (o Objective) Times(t results.CapacityTrial) results.Latency {
+	if o.IsOfIterations() {
+		return lists.ValueOr(t.Iterations, results.Latency{})
+	}
+	return t.Response
+}
+
+// durationsOf returns the value of CapacityTrial.Iterations.
+func durationsOf(t *results.Totals) *results.Latency {
+	if t.Iterations == nil {
+		return nil
+	}
+	return &t.Iterations.All.Duration
+}
+
 // Of returns the metric that the objective limits, in microseconds.
 func (o Objective) Of(l results.Latency) float64 { return assess.Named(o.Metric).Of(l) }
 
@@ -62,7 +89,7 @@ func (o Objective) String() string {
 // judge returns the outcome of the objective for the response times of a trial.
 func (o Objective) judge(l results.Latency) gate.Result {
 	reading := gate.Reading{Value: new(o.Of(l))}
-	if l.LowerBounds.Include(o.Of(l)) || (o.Metric == "mean" && l.LowerBounds > 0) {
+	if l.LowerBounds.Include(o.Of(l)) || (strings.HasSuffix(o.Metric, "mean") && l.LowerBounds > 0) {
 		reading.Add(gate.AtLeast("requests got no reply"))
 	}
 	g := gate.Gate{Text: o.String(), Metric: o.Metric, Less: true, Strict: !o.Inclusive, Unit: gate.Micros, Limit: float64(o.Limit) / 1e3}
@@ -81,7 +108,7 @@ func (p *Plan) gatesAt(perSec float64, trials []results.CapacityTrial, during bo
 	nearest := slices.MinFunc(trials, func(a, b results.CapacityTrial) int {
 		return cmp.Compare(math.Abs(a.RatePerSec-perSec), math.Abs(b.RatePerSec-perSec))
 	})
-	all := lists.Map(p.Objectives, func(o Objective) gate.Result { return o.judge(nearest.Response) })
+	all := lists.Map(p.Objectives, func(o Objective) gate.Result { return o.judge(o.Times(nearest)) })
 	if !nearest.Passed && gate.Worst(all) == gate.Held { // the trial failed for another reason
 		return lists.Map(all, func(r gate.Result) gate.Result { return gate.Overrule(r, nearest.Why) })
 	}
@@ -114,8 +141,11 @@ func (p *Plan) judge(r *results.Result) (why string, byErrors bool) {
 		return "a backlog grew", false
 	}
 	for _, o := range p.Objectives {
-		micros := o.Of(t.Response)
-		switch outcome := o.judge(t.Response); {
+		times := o.Times(results.CapacityTrial{Response: t.Response, Iterations: durationsOf(t)})
+		micros := o.Of(times)
+		switch outcome := o.judge(times); {
+		case o.IsOfIterations() && times.Count == 0:
+			return "no iteration was completed", false
 		case outcome.LowerBound:
 			return fmt.Sprintf("%s is at least %s: %s got no reply", o.Metric, human.Micros(micros), human.Counted(t.AtLeast, "request")), false
 		case outcome.Outcome != gate.Held:

@@ -157,6 +157,7 @@ func (p *Plan) trial(ctx context.Context, s *engine.Session, rate float64, durin
 	return results.CapacityTrial{
 		During: during, RatePerSec: rate, Passed: why == "" && err == nil, Why: why,
 		Requests: t.Totals.Requests, Errors: t.Totals.Errors, OpsPerSec: t.Totals.OpsPerSec, Response: t.Totals.Response,
+		Iterations:   durationsOf(&t.Totals),
 		ClientBehind: t.ClientBehind, Disturbed: noise, MovedSlots: t.MovedSlots, MovedKeys: t.MovedKeys,
 		ServiceP50US: t.Totals.Service.P50, ServiceMeanUS: t.Totals.Service.Mean,
 		TooManyErrors: byErrors, ErrorKinds: t.Totals.ErrorKinds, ErrorTexts: t.ErrorTexts,

@@ -1,0 +1,60 @@
+package streamspec
+
+import (
+	"math"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"slotbench/internal/load/request"
+	"slotbench/workloads"
+)
+
+func streamsOf(t *testing.T, operation string, r Spec) []request.Stream {
+	t.Helper()
+	spec, err := workloads.Parse("test.yaml", []byte("name: test\nkeys: 10\nfamilies: [{name: f, key: 'f:%d'}]\noperations: ["+operation+"]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	w, err := spec.Compile(workloads.Options{Streams: r.Measured})
+	if err != nil {
+		t.Fatal(err)
+	}
+	streams, err := NewMaker(w, 0, 0).Streams(&r, 0, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return streams
+}
+
+// 30,000 clients that wait 3 s on average begin 10,000 operations in each second, the first included.
+func TestWaitingClientsHaveTheirRateFromTheStart(t *testing.T) {
+	wait := request.WaitTime{Min: time.Second, Max: 5 * time.Second}
+	var begun [8]float64
+	for _, s := range streamsOf(t, "steps: [command: GET, command: SET]", Spec{Streams: 30_000, Wait: wait}) {
+		for at := s.Waits.First(); at < int64(len(begun))*1e9; at += s.Waits.After(0) + s.Waits.After(1) {
+			begun[at/1e9]++
+		}
+	}
+	for second, n := range begun {
+		if math.Abs(n-10_000) > 350 {
+			t.Errorf("%v operations began in second %d, want about 10,000", n, second)
+		}
+	}
+}
+
+func TestSharedAndEndedStreamsSplitNoIteration(t *testing.T) {
+	streams := streamsOf(t, "{insert: true, iteration: true, steps: [command: SET, command: GET]}", Spec{Streams: 2, Measured: 5})
+	var over atomic.Bool
+	MakeEndable(streams, &over)
+	var write, read request.Request
+	source := streams[0].Source
+	source.Next(&write)
+	over.Store(true)
+	if !source.Next(&read) || read.Write || string(read.Key()) != string(write.Key()) {
+		t.Errorf("%q was followed by %q", write.Frame, read.Frame)
+	}
+	if source.Next(&read) {
+		t.Error("the stream went on after the iteration")
+	}
+}

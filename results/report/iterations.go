@@ -1,0 +1,57 @@
+package report
+
+import (
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/results/tables"
+)
+
+// iterationRows returns the rows on all iterations together. A single run has the failures and
+// the median in its remarks.
+func (h *headline) iterationRows() []row {
+	ownRows := !h.isOneRun() || h.inSheet
+	anyFailed := slices.ContainsFunc(h.records(), func(rec *results.Record) bool { return orZero(rec.Totals.Iterations).All.Failed > 0 })
+	return []row{
+		h.figures("iteration.rate"),
+		h.figuresIf("iteration.failed", func(*column) bool { return ownRows && anyFailed }),
+		h.figuresIf("iteration.p50", func(*column) bool { return ownRows }),
+		h.figures("iteration.p99"),
+	}
+}
+
+// iterationRemark is remark for the metrics of iterations, and returns "" for others.
+func (c *column) iterationRemark(metric string) string {
+	rec := c.first()
+	switch it := rec.Totals.Iterations; {
+	case it == nil:
+	case metric == "iteration.rate":
+		return human.Count(it.All.Completed) + " completed, " + human.Count(it.All.Failed) + " failed"
+	case metric == "iteration.p99" && migrates(rec):
+		return "of the whole run; p50 " + c.figure("iteration.p50").String()
+	case metric == "iteration.p99":
+		return "p50 " + c.figure("iteration.p50").String() + ", max " + c.figure("iteration.max").String()
+	case metric == "during.iteration.p99" && len(rec.Events) == 1:
+		return "of " + human.Counted(orZero(orZero(rec.Events[0].During).Iterations).Count, "iteration")
+	}
+	return ""
+}
+
+// iterationsSection returns the iterations of each system by their names.
+func (h *headline) iterationsSection() human.Section {
+	return tables.Iterations(lists.Map(h.columns, func(c *column) tables.Measured {
+		if h.isOneRun() {
+			return tables.Measured{Runs: c.records}
+		}
+		return tables.Measured{System: c.head.String(), Runs: c.records}
+	})...)
+}
+
+func iterationsFigure(rec *results.Record) *figure {
+	all := lists.Map(orZero(rec.Totals.Iterations).ByName, func(it results.Iteration) namedHistogram {
+		return named(it.Name, it.DurationHDR)
+	})
+	return percentileFigure("iterations", "Duration of iterations", "Duration by percentile, a line for each name of an iteration.", all)
+}
