@@ -1,8 +1,8 @@
 package workloads
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/keyspec"
@@ -23,9 +23,12 @@ func (w *Workload) ReplyBytes() (bytes float64) {
 }
 
 // ValueBytes returns the mean size of the values in the keys that the load uses, or 0 if the
-// workload writes no value.
+// workload writes no value. Command lines without a {value} use those of their preload.
 func (w *Workload) ValueBytes() (bytes float64) {
-	if w.HasCommands() && !w.spec.drawsValues() {
+	switch {
+	case w.HasCommands() && !slices.Contains(w.load.lineValues(), nil):
+		return w.preloadedValueBytes()
+	case !w.HasCommands() && w.Preloaded() == 0 && w.onlyReads():
 		return 0
 	}
 	for _, p := range w.load.picks {
@@ -37,13 +40,44 @@ func (w *Workload) ValueBytes() (bytes float64) {
 	return bytes
 }
 
-// drawsValues reports whether a command line of the load or the preload has a generated value.
-func (s *Spec) drawsValues() bool {
-	lines := slices.Clone(s.Commands.Send)
-	for _, stage := range s.Preload {
-		lines = append(lines, stage.Send...)
+// preloadedValueBytes returns the mean size of the values in a preload of command lines. It
+// returns 0 if they have several sizes, since it is unknown which of them the load reads. So it
+// does if only placeholders such as {value:10-20} name a size, which the lines show themselves.
+func (w *Workload) preloadedValueBytes() float64 {
+	var means []float64
+	hasPlain := false
+	for i := range w.PreloadStages() {
+		stage := w.stages[i]
+		for _, own := range stage.lineValues() {
+			means = append(means, cmp.Or(own, &stage.keyspace.sizes).mean())
+			hasPlain = hasPlain || own == nil
+		}
 	}
-	return slices.ContainsFunc(lines, func(l Line) bool { return strings.Contains(strings.Join(l.texts(), " "), "{value}") })
+	if !hasPlain || len(slices.Compact(means)) > 1 {
+		return 0
+	}
+	return means[0]
+}
+
+// lineValues returns the sizes of each value in the command lines that a program sends. They are
+// nil for a plain {value}, which has those of the keyspace.
+func (p *program) lineValues() (all []*sizes) {
+	for _, pick := range p.picks {
+		for _, call := range pick.calls() {
+			for _, part := range slices.Concat(call.words...) {
+				if part.kind == argValue && pick.share > 0 {
+					all = append(all, part.sizes)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// onlyReads reports whether a load on families neither changes a key nor sends a value.
+func (w *Workload) onlyReads() bool {
+	writes := func(op Operation) bool { return op.Weight > 0 && (op.Write || op.Stamped) }
+	return !w.fillsMisses && !slices.ContainsFunc(w.ops, writes)
 }
 
 // RequestBytes estimates the mean size of a request of the load, and of the preload's
