@@ -221,7 +221,7 @@ func (p *preload) beginUnit() {
 func (p *preload) drawLife(f *family) {
 	s := p.stream
 	if life := p.w.preloadedLife(f, s.drawnKey.n, p.ratePerSec); life != forever {
-		if p.pacePerSec > 0 && life > time.Millisecond && f.lives.simulated(p.ratePerSec) {
+		if p.pacePerSec > 0 && life > expiredLife && f.lives.simulated(p.ratePerSec) {
 			// That state must hold when the preload ends, since nothing renews a key until then.
 			keysLeft := max(0, p.w.Preloaded()-p.begun*p.step)
 			life += time.Duration(float64(keysLeft) / p.pacePerSec * float64(time.Second))

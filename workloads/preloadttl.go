@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,11 +16,17 @@ import (
 // should be as a load would leave them that has run for a long time. If the
 // rate of the load is known, the last writes of each key are simulated. If it
 // is not, each key is at a random point of its life. So it is in a family with its
-// own ttl, which says that its keys exist and expire, whatever the operations do.
+// own ttl, which says that its keys exist and expire, whatever the operations do,
+// unless fills bring them back.
 
 const (
 	// forever is the remaining life of a key without a time to live.
 	forever = time.Duration(1<<63 - 1)
+	// expiredLife is the life that the preload gives a key which would have expired.
+	expiredLife = time.Millisecond
+	// lifeSamples is the most keys of a family that an estimate looks at. Their share of live
+	// keys is within 0.3 points of that of all keys, 19 times in 20.
+	lifeSamples = 100_000
 	// simulatedWrites is the number of writes that are simulated for a key.
 	simulatedWrites = 16
 	// maxWeighedKeys is the size of the largest family whose keys get their own
@@ -53,12 +60,13 @@ func (w *Workload) compileLives() {
 		l := &lives{}
 		var weights []float64
 		ttl, _ := parseTTL(w.spec.Families[i].writeTTL())
-		if ttl.high > 0 {
+		declared := ttl.high > 0 && !w.fillsKeysOf(f)
+		if declared {
 			l.add([]lifeChange{{ifPresent: true, ttl: &ttl}})
 			weights = append(weights, 1)
 		}
 		for _, p := range w.load.picks {
-			if changes := w.lifeChanges(&p, f); len(changes) > 0 && p.share*p.ownKeyShare() > 0 && ttl.high == 0 {
+			if changes := w.lifeChanges(&p, f); len(changes) > 0 && p.share*p.ownKeyShare() > 0 && !declared {
 				l.add(changes)
 				weights = append(weights, p.share*p.ownKeyShare())
 			}
@@ -76,6 +84,19 @@ func (w *Workload) compileLives() {
 		})
 		f.lives = l
 	}
+}
+
+// fillsKeysOf reports whether the load fills a family's missing keys, as it does after plain GETs.
+func (w *Workload) fillsKeysOf(f *family) bool {
+	for _, p := range w.load.picks {
+		mayMiss := p.write == nil && !p.request.insert && p.share*p.ownKeyShare() > 0
+		for r, call := range p.calls() {
+			if mayMiss && w.fills(r) && p.familyOf(call) == f {
+				return f.elements.kind == String
+			}
+		}
+	}
+	return false
 }
 
 func (l *lives) add(changes []lifeChange) {
@@ -191,6 +212,11 @@ func (l *lives) simulated(ratePerSec float64) bool {
 	return ratePerSec > 0 && l.creates && l.shares() != nil
 }
 
+// simulated reports whether a preload for a rate simulates the lives of the family's keys.
+func (f *family) simulated(ratePerSec float64) bool {
+	return f.lives != nil && f.lives.simulated(ratePerSec)
+}
+
 // write returns the life of a key after a random operation.
 func (l *lives) write(r *random, left time.Duration) time.Duration {
 	for _, c := range l.changes[l.choice.draw(r)] {
@@ -240,18 +266,30 @@ func (w *Workload) preloadedLife(f *family, n int64, ratePerSec float64) time.Du
 	return f.lives.remaining(&random, n, ratePerSec)
 }
 
+// sampleOf returns evenly spaced numbers of keys, each with the number of keys for which it stands.
+func sampleOf(keys, samples int64) iter.Seq2[int64, int64] {
+	step := (keys + samples - 1) / samples
+	return func(yield func(n, count int64) bool) {
+		for n := int64(0); n < keys; n += step {
+			if !yield(n, min(step, keys-n)) {
+				return
+			}
+		}
+	}
+}
+
 // KeysAtStart returns the number of keys that [Workload.PreloadFor] leaves: those that it
-// writes, without those that it lets expire at once. It looks at each key that may.
+// writes, without those that it lets expire at once. In a large family, it looks at a sample.
 func (w *Workload) KeysAtStart(ratePerSec float64) int64 {
 	keys := w.Preloaded()
 	for i := range w.families {
 		f := &w.families[i]
-		if f.lives == nil || !f.lives.simulated(ratePerSec) {
+		if !f.simulated(ratePerSec) {
 			continue
 		}
-		for n := range f.keys {
-			if w.preloadedLife(f, n, ratePerSec) <= time.Millisecond {
-				keys--
+		for n, count := range sampleOf(f.keys, lifeSamples) {
+			if w.preloadedLife(f, n, ratePerSec) <= expiredLife {
+				keys -= count
 			}
 		}
 	}
@@ -262,18 +300,19 @@ func (w *Workload) KeysAtStart(ratePerSec float64) int64 {
 // during a preload of the given length and the wait that follows it. loadgen lets the keys
 // of a steady state outlast its preload, so for those only the wait counts.
 func (w *Workload) KeysExpiring(ratePerSec float64, preload, wait time.Duration) (keys int64) {
-	const samples = 100_000 // of each family
-	var before int64        // the keys that the preload writes before those of a family
+	var before int64 // the keys that the preload writes before those of a family
 	for i := range w.families {
 		f := &w.families[i]
-		step := f.keys/samples + 1
-		for n := int64(0); n < f.keys && f.lives != nil; n += step {
+		for n, count := range sampleOf(f.keys, lifeSamples) {
+			if f.lives == nil {
+				break
+			}
 			age := wait
 			if !f.lives.simulated(ratePerSec) {
 				age += time.Duration(float64(preload) * (1 - float64(before+n)/float64(w.Preloaded())))
 			}
-			if life := w.preloadedLife(f, n, ratePerSec); time.Millisecond < life && life <= age {
-				keys += min(step, f.keys-n)
+			if life := w.preloadedLife(f, n, ratePerSec); expiredLife < life && life <= age {
+				keys += count
 			}
 		}
 		if !f.absent {

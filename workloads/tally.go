@@ -112,25 +112,34 @@ func optionAt(words [][]byte, option string) int {
 
 // ttlIn returns the time to live that a command sets, or 0.
 func ttlIn(name string, words [][]byte) time.Duration {
-	at, unit := 2, time.Second
+	at, unit := ttlAt(name, words)
+	if at == 0 {
+		return 0
+	}
+	number, _ := strconv.ParseInt(string(words[at]), 10, 64) // what is no number sets none
+	return time.Duration(number) * unit
+}
+
+// ttlAt returns the position and the unit of the time to live that a command sets, or zeros.
+func ttlAt(name string, words [][]byte) (at int, unit time.Duration) {
+	at, unit = 2, time.Second
 	switch {
 	case name == "SETEX" || name == "EXPIRE":
 	case name == "PSETEX" || name == "PEXPIRE":
 		unit = time.Millisecond
 	case name != "SET" && name != "GETEX":
-		return 0
+		return 0, 0
 	case optionAt(words, "EX") > 0:
 		at = optionAt(words, "EX") + 1
 	case optionAt(words, "PX") > 0:
 		at, unit = optionAt(words, "PX")+1, time.Millisecond
 	default:
-		return 0
+		return 0, 0
 	}
 	if at >= len(words) {
-		return 0
+		return 0, 0
 	}
-	number, _ := strconv.ParseInt(string(words[at]), 10, 64) // what is no number sets none
-	return time.Duration(number) * unit
+	return at, unit
 }
 
 // percent returns a part of a whole in percent, or NaN if the whole is 0.
