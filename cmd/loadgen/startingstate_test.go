@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -75,6 +77,47 @@ func TestAFullCacheIsMeasuredWarm(t *testing.T) {
 		if (math.Abs(got-lasting) < 0.04) != warms {
 			t.Errorf("--warmup %s: hit ratio %.3f, under a lasting load %.3f", warmup, got, lasting)
 		}
+	}
+}
+
+// Pages fill the cache. A price is written every 250 s and lives for 60 s, so at most 21 % of them exist.
+const pagesAndPrices = `name: cache
+keys: 12k
+families:
+  - {name: page, key: "page:%d", share: 5, value_size: 920, popularity: zipf}
+  - {name: price, key: "price:%d", share: 1, value_size: 20}
+operations:
+  - {command: GET, weight: 48, families: [price]}
+  - {command: SET, weight: 2, families: [price], ttl: 60s}
+  - {command: SET, weight: 50, families: [page]}
+`
+
+func TestWarmingACacheRevivesNoExpiredKeys(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "w.yaml")
+	if err := os.WriteFile(file, []byte(pagesAndPrices), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	url, _ := startAgents(t, "a", "b")
+	for _, flags := range []string{"", "--agents 2 --join " + url} {
+		rec := recordOfLine(t, "redis://%s -w %s --rate 400 -n 800 -c 4 --warmup 1ms %s", startCache(t), file, flags)
+		if got := *rec.Totals.HitRatio; got < 0.10 || got > 0.28 {
+			t.Errorf("%q: hit ratio %.3f, want about 0.2", flags, got)
+		}
+	}
+}
+
+// Of 20,000 keys, about 6,000 are alive, and 3,000 fit. A simulated LRU cache has 73 % hits. A real one
+// has a few points less after a quick warm-up, since its clock counts whole seconds.
+func TestACacheWithExpiredKeysIsStillWarmed(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	addr := peer.Start(t, "--maxmemory", "5mb", "--maxmemory-policy", "allkeys-lru")
+	const load = "-w uniform --popularity 0.99 --keys 20k --ttl 5m --fill-misses --rate 100"
+	rec := recordOfLine(t, "redis://%s %s --value-size 920 -n 400 -c 4 --warmup 1ms", addr, load)
+	if got := *rec.Totals.HitRatio; got < 0.62 || got > 0.80 || slices.Contains(rec.Notices.Codes(), "cache_cold") {
+		t.Errorf("hit ratio %.3f, notices %v", got, rec.Notices.Codes())
 	}
 }
 

@@ -23,6 +23,8 @@ func (c *column) remark(metric string) string {
 		return c.redirectsText()
 	case c.side != nil && metric == "migration":
 		return clauses(tables.Method(c.first()), c.medianText(), c.intervalText(metric))
+	case c.side != nil && metric == "hits":
+		return clauses(c.intervalText(metric), c.unsettledText())
 	case c.side != nil:
 		return c.intervalText(metric)
 	}
@@ -58,9 +60,19 @@ func (c *column) remark(metric string) string {
 	case metric == "skew":
 		return skewRemark(rec, c.skewChanged(), c.brief)
 	case metric == "hits":
-		return hitsSentence(rec)
+		return clauses(hitsSentence(rec), c.unsettledText())
 	}
 	return c.iterationRemark(metric)
+}
+
+// unsettledText says why the hit ratio has not settled, or returns "".
+func (c *column) unsettledText() string {
+	for _, rec := range c.records {
+		if notes := rec.Notices.Of(tables.HitsUnsettled); len(notes) > 0 {
+			return notes[0].Text
+		}
+	}
+	return ""
 }
 
 // intervalText returns the interval of a metric of repeated runs, or "" if they are too few.

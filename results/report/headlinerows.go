@@ -413,6 +413,9 @@ func (h *headline) furtherMetrics() (metrics []string) {
 			}
 		}
 	}
+	if h.hasRemarks() && h.columns[0].unsettledText() != "" { // even if no read has missed yet
+		metrics = append(metrics, "hits")
+	}
 	return metrics
 }
 

@@ -19,6 +19,9 @@ var (
 	MemoryMethodDiffers = notice.Define("memory_method_differs", notice.Warning, "memory", "memory.key")
 )
 
+// HitsUnsettled is the note that a report shows next to the hit ratio.
+var HitsUnsettled = notice.Define("hits_unsettled", notice.Note, "hits")
+
 var pointFailed = notice.Define("point_failed", notice.Error)
 
 // Failure returns the notice that a point of an experiment failed, or none if why is "".

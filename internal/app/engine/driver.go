@@ -134,8 +134,8 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	spec, made := load.StreamSpec.(*streamspec.Spec)
 	load.Sink = e.sink(sink, made && spec.Preload && e.traffic.traits().numberedKeys)
 	load.DrainNanos = int64(e.shape.drain)
-	if e.FillMisses {
-		load.Refill = e.refill()
+	if e.FillMisses && load.Refill == nil {
+		load.Refill = e.refill(nil)
 	}
 	if deliveries := e.receivers.Sent(); deliveries != nil {
 		began := load.Began
@@ -159,13 +159,14 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	load.NoteLimits(&tally)
 	if !load.Fills {
 		e.sent += tally.Sent
+		e.sentFor += time.Duration(load.Nanos)
 	}
 	return tally, err
 }
 
-// refill returns the request.Load.Refill of a load that fills its misses.
-func (e *engine) refill() func(worker int, missed, next *request.Request) bool {
-	return e.workload.Refill(e.driver.Workers(), e.fillsOnlyPreloaded())
+// refill returns the request.Load.Refill of a load that fills its misses. warming may be nil.
+func (e *engine) refill(warming *streamspec.Warming) func(worker int, missed, next *request.Request) bool {
+	return streamspec.Refill(e.workload, warming, e.driver.Workers(), e.fillsOnlyPreloaded())
 }
 
 // fillsOnlyPreloaded reports whether fills leave out keys that the preload does not write: because

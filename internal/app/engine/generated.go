@@ -24,6 +24,9 @@ type generated struct {
 	prefix string
 	sample *workloads.RequestSample // of the measurement; nil for commands
 	tried  bool                     // a trial has used the streams of a run's measurement
+
+	start    workloads.Start // of the measurement
+	warmedBy int64           // requests of the last warm-up of a cache, if the load fills its misses too
 }
 
 // fit takes the prefix off the keys, if the plan and the target allow it. The lock and the
@@ -126,6 +129,7 @@ func (g *generated) trial(ctx context.Context, warmup, _ time.Duration) (_ trial
 }
 
 func (g *generated) measured(m *measurement) sender {
+	g.start = g.startNow()
 	if !g.workload.HasCommands() { // only families are a plan to compare with
 		g.sample = g.workload.NewRequestSample(g.driver.Workers(), results.DefaultTagsOneIn)
 		m.sampled = g.sample
@@ -163,6 +167,7 @@ func (g *generated) fillFidelity(m *measurement) {
 	if g.coldCache != "" && g.rec.Totals.Misses > 0 {
 		g.rec.Notify(cacheCold.New("the hit ratio is that of a cold cache: the preload caused evictions, and " + g.coldCache))
 	}
+	g.noteUnsettled(m)
 }
 
 func (g *generated) length(context.Context) (time.Duration, error) { return 0, nil }

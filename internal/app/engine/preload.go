@@ -80,6 +80,7 @@ func (g *generated) writeKeys(ctx context.Context) (*results.Phase, error) {
 		return g.preloadStages(ctx)
 	}
 	parts := streamspec.Spec{Preload: true, Streams: g.preloaders(), Rate: g.statement.PreloadPerSec(), Arrival: workloads.Constant}
+	g.preloadBegan = time.Now()
 	g.preloadedRate = g.steadyRate()
 	parts.SteadyRate = g.preloadedRate
 	if g.ledger != nil { // it makes these writes again instead of storing them

@@ -68,6 +68,9 @@ type engine struct {
 	preloadedRate float64 // the steadyRate of the last preload
 	usedStreams   int     // see newStreams
 
+	preloadBegan time.Time     // of the last preload of families
+	sentFor      time.Duration // planned length of the loads since the last preload
+
 	beforeTrial *traffic.Cost // see countForTrial
 
 	ledger       *consistency.Ledger

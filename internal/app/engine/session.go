@@ -127,13 +127,11 @@ func (s *Session) Peak(ctx context.Context, length time.Duration) (*results.Phas
 // FastestReply returns the shortest time from a request to its reply during Peak, or 0 if none came.
 func (s *Session) FastestReply() time.Duration { return s.e.roundTrip }
 
-// Reset prepares the keys for a trial at a rate. It waits until the loads have sent as many requests
-// as there are keys, so that a large keyspace is not written again for a small change, unless the rate
-// decides how many of them are alive.
+// Reset prepares the keys for a trial at a rate. It writes them again only if they have changed.
 func (s *Session) Reset(ctx context.Context, rate float64) error {
 	e := s.e
 	e.shape.rate = rate
-	if e.sent < e.workload.Keys() && !e.rateChangesKeys() {
+	if !e.trialNeedsReset() {
 		return nil
 	}
 	ctx, end := e.untilMemoryLow(ctx)

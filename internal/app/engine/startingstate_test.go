@@ -11,6 +11,9 @@ import (
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/load/request"
+	"slotbench/results"
+	"slotbench/results/tables"
+	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 )
@@ -217,4 +220,133 @@ func TestTrialsResetIfTheRateDecidesWhichKeysLive(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestTrialsKeepKeysThatAreOnlyOverwritten(t *testing.T) {
+	for ttl, resets := range map[string]bool{"1d": false, "150ms": true} {
+		synctest.Test(t, func(t *testing.T) {
+			plan, driver := planOf(t, fake.NewCluster(1, true), workloads.Mix{Command: "SET", TTL: ttl}, nil)
+			preloads := 0
+			driver.Begins = func(load request.Load) {
+				if load.Fills {
+					preloads++
+				}
+			}
+			eachTrial(t, plan, func() {})
+			if (preloads > 1) != resets {
+				t.Errorf("TTL %s: %d preloads", ttl, preloads)
+			}
+		})
+	}
+}
+
+// withoutFlush is a cluster whose first nodes do not know FLUSHDB.
+type withoutFlush struct {
+	*fake.Cluster
+	nodes int
+}
+
+type unknownCommand struct{}
+
+func (unknownCommand) Error() string { return "ERR unknown command" }
+func (unknownCommand) RedisError()   {}
+
+func (c withoutFlush) Command(ctx context.Context, node int, args ...string) (string, error) {
+	if args[0] == "FLUSHDB" && node < c.nodes {
+		return "", unknownCommand{}
+	}
+	return c.Cluster.Command(ctx, node, args...)
+}
+
+func TestLocalServersNeedNoFlush(t *testing.T) {
+	for refusing, goesOn := range map[int]bool{3: true, 1: false} { // the other two have lost their keys
+		synctest.Test(t, func(t *testing.T) {
+			c := fake.NewCluster(3, true)
+			plan, _ := planOf(t, c, inserts, nil)
+			plan.Cluster = withoutFlush{c, refusing}
+			rec := mustRun(t, t.Context(), plan)
+			if rec.Notices.Has(keysNotReset) != goesOn || (rec.Totals.Requests > 0) != goesOn {
+				t.Errorf("%d nodes refuse: %d requests, notices %v", refusing, rec.Totals.Requests, rec.Notices.Codes())
+			}
+		})
+	}
+}
+
+// evicting is a cluster that counts an eviction for each command.
+type evicting struct{ *fake.Cluster }
+
+func (c evicting) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+	stats, err := c.Cluster.Stats(ctx)
+	for i := range stats {
+		stats[i].Evicted = stats[i].Commands
+	}
+	return stats, err
+}
+
+// warmingOf makes a run on a full cache. It returns the number of requests that warmed it.
+func warmingOf(t *testing.T, plan *Plan, driver *fake.Driver) (requests int, rec *results.Record) {
+	plan.Cluster = evicting{driver.Cluster}
+	plan.Rate = 100
+	warms := false
+	driver.Begins = func(load request.Load) { warms = load.Fills && load.Refill != nil }
+	driver.Fail = func(*request.Request) string {
+		if warms {
+			requests++
+		}
+		return ""
+	}
+	rec = mustRun(t, t.Context(), plan)
+	return requests, rec
+}
+
+func TestACacheWithKeysOfOthersIsNotWarmed(t *testing.T) {
+	for shared, want := range map[bool]int{false: 3 * startingKeys, true: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			c := fake.NewCluster(1, false)
+			if shared {
+				c.Data[0]["theirs"] = "v"
+			}
+			plan, driver := planOf(t, c, workloads.Mix{Command: "GET"}, nil)
+			plan.AllowData = true
+			plan.AllowEviction = true
+			if got, rec := warmingOf(t, plan, driver); got != want || rec.Partial != "" {
+				t.Errorf("shared %t: %d requests warmed the cache, want %d; partial: %q", shared, got, want, rec.Partial)
+			}
+		})
+	}
+}
+
+// With one write for each key within a TTL, 1 - 1/e of the keys are alive.
+func TestWarmingWritesOnlyLiveKeys(t *testing.T) {
+	for service, cold := range map[time.Duration]bool{time.Microsecond: false, 9 * time.Millisecond: true} {
+		synctest.Test(t, func(t *testing.T) {
+			set := workloads.Mix{Command: "SET", TTL: "10s"}
+			plan, driver := planOf(t, fake.NewCluster(1, true), set, func(p *Plan, s *workloads.Spec) {
+				p.Drain = time.Minute
+				s.Keys = 500
+				s.Operations = append(s.Operations, workloads.Mix{Command: "GET", Misses: 0.5})
+			})
+			driver.Service = service
+			const want = 750 + 474
+			got, rec := warmingOf(t, plan, driver)
+			if got < want-70 || got > want+70 || rec.Notices.Has(cacheCold) != cold {
+				t.Errorf("%v a request: %d requests, want about %d; notices %v", service, got, want, rec.Notices.Codes())
+			}
+		})
+	}
+}
+
+func TestAWarmUpOfOneTTLSettlesTheHitRatio(t *testing.T) {
+	for warmup, settles := range map[time.Duration]bool{1900 * time.Millisecond: false, 2 * time.Second: true} {
+		synctest.Test(t, func(t *testing.T) {
+			get := workloads.Mix{Command: "GET"}
+			plan, _ := planOf(t, fake.NewCluster(1, true), get, func(p *Plan, s *workloads.Spec) {
+				p.Warmup = warmup // the search for the peak does not add to it, since a reset follows
+				s.Families[0].TTL = "2s"
+			})
+			if rec := mustRun(t, t.Context(), plan); rec.Notices.Has(tables.HitsUnsettled) == settles {
+				t.Errorf("warm-up of %v: notices %v", warmup, rec.Notices.Codes())
+			}
+		})
+	}
 }

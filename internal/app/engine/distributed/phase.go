@@ -74,7 +74,7 @@ func (s *Part) Begin(text []byte) (*PhaseRun, error) {
 	st.idle = st.idle || len(streams) == 0 || st.load.Connections == 0
 	st.load.Sink = st.sinks()
 	if o.FillMisses {
-		st.load.Refill = s.workload.Refill(s.driver.Workers(), o.Preloaded)
+		st.load.Refill = streamspec.Refill(s.workload, o.Recipe.Warming, s.driver.Workers(), o.Preloaded)
 	}
 	if o.Connect && !st.idle {
 		Connect(context.Background(), s.driver, st.load.Connections, o.Threads)

@@ -50,6 +50,9 @@ func (m *Maker) Streams(r *Spec, index, agents int) ([]request.Stream, error) {
 	}
 	streams := make([]request.Stream, len(sources))
 	for j, source := range sources {
+		if r.Warming != nil {
+			source = r.Warming.source(m.workload, source, r.Streams)
+		}
 		streams[j].Source = source
 		switch i := index + j*agents; {
 		case r.Phase != nil:

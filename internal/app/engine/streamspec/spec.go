@@ -30,6 +30,8 @@ type Spec struct {
 	Set int
 	// Standalone is true if the keys of one command may be in different slots.
 	Standalone bool
+	// Warming leaves out some of the requests; nil: all are sent.
+	Warming *Warming
 
 	Arrival  workloads.Arrival
 	Rate     float64          // requests a second, for all streams together; 0: as fast as possible

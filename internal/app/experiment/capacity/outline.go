@@ -41,7 +41,7 @@ func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline
 				"and in at most half of the free memory.", cmp.Or(s.Options.Connections, replay.MaxClients))
 		}
 		if statement.Resets() && s == e.Systems[0] {
-			outline.Schedule += " The load changes its keys, so they are reset between trials."
+			outline.Schedule += " If the load has changed its keys, they are reset between trials."
 		}
 		if e.Migrating {
 			outline.Schedule += fmt.Sprintf(" Each search of %s is repeated during a migration of %s, back and forth.", s.Name, human.Counted(s.search.Migrate, "slot"))
