@@ -31,11 +31,8 @@ func (w *Workload) ValueBytes() (bytes float64) {
 	case !w.HasCommands() && w.Preloaded() == 0 && w.onlyReads():
 		return 0
 	}
-	for _, p := range w.load.picks {
-		for _, call := range p.calls() {
-			bytes += p.share * p.familyOf(call).valueBytes()
-			break // the first stands for its request
-		}
+	for _, p := range w.load.eachRequest() {
+		bytes += p.share * p.familyOf(p.request.calls[0]).valueBytes() // the first call stands for its request
 	}
 	return bytes
 }

@@ -48,8 +48,8 @@ func (r *requestProgram) chain() (all []*requestProgram) {
 // inIteration reports whether the request is a step of an iteration.
 func (r *requestProgram) inIteration() bool { return r.form != nil && r.form.Step != nil }
 
-// eachRequest returns a pick for each request of a program's lines, so that the steps of an
-// iteration can be examined like lines of their own.
+// eachRequest returns a pick for each request of a program, so that steps can be examined like
+// lines or operations of their own.
 func (p *program) eachRequest() (all []pick) {
 	for _, line := range p.picks {
 		for _, r := range line.request.chain() {

@@ -143,3 +143,12 @@ func TestRefusedIterations(t *testing.T) {
 		}
 	}
 }
+
+func TestEachStepCountsForTheValueSize(t *testing.T) {
+	w := iterating(t, `
+families: [{name: a, key: "a:%d", value_size: 100}, {name: b, key: "b:%d", value_size: 900}]
+operations: [steps: [{command: GET, family: a}, {command: GET, family: b}]]`)
+	if got := w.ValueBytes(); got != 500 {
+		t.Errorf("the mean value has %v bytes, want 500", got)
+	}
+}
