@@ -58,3 +58,18 @@ func TestSharedAndEndedStreamsSplitNoIteration(t *testing.T) {
 		t.Error("the stream went on after the iteration")
 	}
 }
+
+func TestWarmingSendsTheStepsOfIterationsSingly(t *testing.T) {
+	warming := &Warming{SteadyRate: 0.001, Requests: 30} // at which all keys have expired
+	const operation = "{iteration: true, steps: [command: GET, {command: SET, ttl: 1s}, {command: GET, expect: '{any}'}]}"
+	source := streamsOf(t, operation, Spec{Streams: 1, Warming: warming})[0].Source
+	reads := 0
+	for r := new(request.Request); source.Next(r); reads++ {
+		if r.Write || r.Form != nil {
+			t.Fatalf("%q was sent with the form %+v", r.Frame, r.Form)
+		}
+	}
+	if reads != 20 {
+		t.Errorf("%d reads were sent, want 20", reads)
+	}
+}

@@ -26,17 +26,50 @@ type warmingSource struct {
 	whole request.Source
 	admit func(*request.Request) bool
 	left  int64
+	steps []request.Request // the rest of an iteration
 }
 
 // Next implements request.Source.
 func (s *warmingSource) Next(r *request.Request) bool {
-	for s.left > 0 && s.whole.Next(r) {
+	for s.left > 0 && s.nextSingle(r) {
 		s.left--
 		if s.admit(r) {
 			return true
 		}
 	}
 	return false
+}
+
+// nextSingle makes the next request. The steps of an iteration become plain requests, since
+// some of them may be left out. The source must still give all of them at once.
+func (s *warmingSource) nextSingle(r *request.Request) bool {
+	if len(s.steps) > 0 {
+		*r = s.steps[0]
+		s.steps = s.steps[1:]
+	} else if !s.whole.Next(r) {
+		return false
+	} else if step := r.Step(); step != nil {
+		s.steps = make([]request.Request, step.Remaining)
+		for i := range s.steps {
+			s.steps[i].Outcome = r.Outcome
+			s.whole.Next(&s.steps[i])
+		}
+	}
+	r.Form = withoutStep(r.Form)
+	return true
+}
+
+// withoutStep returns the form that a request would have outside an iteration.
+func withoutStep(f *request.Form) *request.Form {
+	switch {
+	case f == nil || f.Step == nil:
+		return f
+	case f.Answers == 1 && f.Script == "" && f.Check == nil:
+		return nil
+	}
+	plain := *f
+	plain.Step = nil
+	return &plain
 }
 
 // Refill returns the request.Load.Refill of a load that fills its misses. warming may be nil, and
