@@ -22,6 +22,12 @@ type (
 	Op = request.Op
 	// Form describes a request that has several replies, or whose reply is checked.
 	Form = request.Form
+	// IterationStep is the part of a [Form] that makes a request a step of an iteration.
+	IterationStep = request.Step
+	// Iteration is the progress of an iteration, which a driver adds to the [Outcome] of each step.
+	Iteration = request.Iteration
+	// Waits gives the wait times of one client of a closed loop.
+	Waits = request.Waits
 	// Outcome is the result of a request: its [Status], the index of the Node that
 	// answered, and in Err the first word of an error. Its times are nanoseconds on
 	// the clock of Request.Due: Ready (the driver took the request), Written, FirstByte

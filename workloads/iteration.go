@@ -13,9 +13,7 @@ import (
 // forms differ: a request.Step tells the driver to wait for each reply.
 
 // Iterations returns the names of the workload's iterations. Whoever sends the requests of such
-// a workload must take all steps of an iteration at one due time, and wait for each reply:
-//
-//	go doc slotbench/internal/load/request.Step
+// a workload must take all steps of an iteration at one due time, and wait for each reply; see [IterationStep].
 func (w *Workload) Iterations() []string { return w.iterations }
 
 // makeIteration turns a chain of requests into an iteration. expects has a text for each of them.
