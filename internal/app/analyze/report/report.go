@@ -28,6 +28,7 @@ package report
 import (
 	"encoding/json"
 	"io"
+	"sync"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
@@ -58,16 +59,20 @@ func Output(r Report) output.Report {
 	h := r.Head()
 	h.Notices = notice.Merge(h.Notices)
 	h.InputDoubts = lists.Map(inputDoubts(h.Notices), keyset.Store)
+	document := sync.OnceValue(func() *human.Document { // it may have a row for each slot, so all formats share it
+		doc := r.Document()
+		h.addTo(doc)
+		return doc
+	})
 	return output.Report{
 		Document: func(view output.View) *human.Document {
-			doc := r.Document()
-			h.addTo(doc)
+			doc := *document()
 			if view.Medium == human.OnTerminal {
 				doc.Title = "" // the user has just typed the command, and needs no title
 				doc.More = moreDetails
 				doc.WarningsBelowAnswer = true
 			}
-			return doc
+			return &doc
 		},
 		Exports: []output.Export{
 			{Format: output.CSV, Write: func(w io.Writer) error { return output.WriteCSV(w, sheetOf(r)) }},
