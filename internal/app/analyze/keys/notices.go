@@ -2,6 +2,7 @@ package keys
 
 import (
 	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
@@ -17,7 +18,8 @@ var (
 )
 
 // ownNotices returns what limits the figures that only this report has.
-func (r *Report) ownNotices(s *keyset.Summary) (found notice.List) {
+func (r *Report) ownNotices(s *keyset.Summary) notice.List {
+	found := size.DumpExcessNotices(s)
 	if r.OrphanKeys > 0 || (r.OrphanSlots > 0 && r.covered == nil && len(s.Coverage().Of(keyset.MissingKeys, keyset.MissingRequests)) == 0) {
 		found.Addf(unownedSlots, "No node owns %s, which hold %s.", human.Counted(r.OrphanSlots, "slot"), human.Counted(r.OrphanKeys, "key"))
 	}

@@ -1,10 +1,13 @@
 package size
 
 import (
+	"fmt"
+
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
@@ -60,9 +63,31 @@ func ExcessNotices(usages []Usage) notice.List {
 	if excess == 0 {
 		return nil
 	}
+	return notice.List{sizesScaled.Newf("%s So they are scaled down by %s, and the memory of single slots and nodes is rough.",
+		describeExcess(usages), human.Bytes(excess))}
+}
+
+// DumpExcessNotices is ExcessNotices for a report that shows the sizes of RDB files as they are.
+func DumpExcessNotices(s *keyset.Summary) notice.List {
+	if !s.HasModelledMemory() {
+		return nil
+	}
+	exceeded := lists.Where(usagesOfKeysRead(s), func(u Usage) bool { return !u.Live && ExcessOf([]Usage{u}) > 0 })
+	if len(exceeded) == 0 {
+		return nil
+	}
+	text := describeExcess(exceeded)
+	if len(s.Inputs) > 1 {
+		text += " That is the sum of " + human.Counted(len(exceeded), "file") + " with such an excess."
+	}
+	if lists.SumOf(s.Values.Kinds[rdb.Stream][:], func(t keyset.Total) uint64 { return t.Keys }) > 0 {
+		text += " Short streams take far less once a server has reloaded them, which an RDB file does not show."
+	}
+	return notice.List{sizesScaled.New(text + " So the bytes in this report are too high.")}
+}
+
+func describeExcess(usages []Usage) string {
 	keys := lists.SumOf(usages, func(u Usage) float64 { return u.KeysBytes })
 	used := lists.SumOf(usages, func(u Usage) float64 { return u.UsedBytes })
-	return notice.List{sizesScaled.Newf("The sizes of the keys add up to %s, but used_memory is only %s. "+
-		"So they are scaled down by %s, and the memory of single slots and nodes is rough.",
-		human.Bytes(keys), human.Bytes(used), human.Bytes(excess))}
+	return fmt.Sprintf("The sizes of the keys add up to %s, but used_memory is only %s.", human.Bytes(keys), human.Bytes(used))
 }

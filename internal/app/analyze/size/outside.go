@@ -39,10 +39,15 @@ const modelError = 0.1
 
 // UsagesOf returns the usage of each server of a keyset. It returns nil unless all
 // keys were read, and all come from servers that report it.
-func UsagesOf(s *keyset.Summary) (all []Usage) {
+func UsagesOf(s *keyset.Summary) []Usage {
 	if s.Recipe().Flags != "" {
 		return nil
 	}
+	return usagesOfKeysRead(s)
+}
+
+// usagesOfKeysRead is like UsagesOf, but counts the keys that a filter has left out as memory outside the keys.
+func usagesOfKeysRead(s *keyset.Summary) (all []Usage) {
 	tables := modelledOverhead(s, false)
 	slotTables := lists.Sum(Overhead{SlotBytes: modelledOverhead(s, true).SlotBytes}.BySlot(s)) - float64(s.Bytes)
 	for _, in := range s.Inputs {
