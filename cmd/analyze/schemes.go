@@ -94,11 +94,11 @@ func (o *schemesOptions) validate(f *faults) {
 }
 
 func (p *program) schemes(ctx context.Context, o *schemesOptions, inputs []string) error {
-	keys, err := p.keysFor(ctx, o, inputs)
+	keys, mayBePart, err := p.keysFor(ctx, o, inputs)
 	if len(keys) == 0 {
 		return cmp.Or(err, errors.New("there are no keys"))
 	}
-	r, failure := schemes.Compare(ctx, keys, &schemes.Options{Nodes: o.nodes, To: o.to, Virtual: o.virtual, Timing: o.timing, FromInputs: len(inputs) > 0})
+	r, failure := schemes.Compare(ctx, keys, &schemes.Options{Nodes: o.nodes, To: o.to, Virtual: o.virtual, Timing: o.timing, MayBePart: mayBePart})
 	if failure != nil {
 		return failure
 	}
@@ -113,15 +113,15 @@ var errEnough = errors.New("enough keys were read")
 
 // keysFor generates the keys, or reads them from the inputs. If it returns keys
 // and an error, not all keys were read.
-func (p *program) keysFor(ctx context.Context, o *schemesOptions, inputs []string) (keys [][]byte, err error) {
+func (p *program) keysFor(ctx context.Context, o *schemesOptions, inputs []string) (keys [][]byte, mayBePart bool, err error) {
 	if len(inputs) == 0 {
 		for i := range o.keys {
 			if ctx.Err() != nil {
-				return nil, context.Cause(ctx)
+				return nil, false, context.Cause(ctx)
 			}
 			keys = append(keys, []byte(strings.Replace(o.pattern, "%d", strconv.Itoa(i), 1)))
 		}
-		return keys, nil
+		return keys, false, nil
 	}
 	ctx, enough := context.WithCancelCause(ctx)
 	defer enough(nil)
@@ -135,9 +135,9 @@ func (p *program) keysFor(ctx context.Context, o *schemesOptions, inputs []strin
 			enough(errEnough)
 		}
 	}
-	_, err = p.readWith(ctx, &o.reading, inputs, serialized(visit), nil)
+	summary, err := p.readWith(ctx, &o.reading, inputs, serialized(visit), nil)
 	if errors.Is(context.Cause(ctx), errEnough) {
 		err = nil
 	}
-	return keys, err
+	return keys, summary == nil || !summary.IsStandalone(), err
 }

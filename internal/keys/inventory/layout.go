@@ -67,7 +67,7 @@ func (v *Inventory) findLayout(maps []slotMap) {
 	if len(maps) > 0 {
 		v.Notices.Addf(OtherLayout, "%s is ignored, since its nodes are not those of the files. To use it anyway, pass it as --topology.", maps[0].path)
 	}
-	if v.o.Plain && len(v.Saves) == 1 {
+	if v.o.Plain && len(v.Saves) == 1 && !v.Saves[0].header.Standalone {
 		if gaps := Gaps(lists.Map(v.Saves[0].bySlot, func(n uint32) uint64 { return uint64(n) }), nil); gaps != nil {
 			v.Notices.Add(Missing(gaps))
 		}

@@ -30,6 +30,14 @@ func (s *Summary) Coverage() notice.List {
 
 func (s *Summary) cannotLackNodes() bool { return s.AllNodes || s.Partial || s.Recipe().PicksSlots }
 
+// IsStandalone reports whether all keys come from files that prove to be of servers outside a cluster.
+// Then no node is missing, however few slots they use: the CRC16 of numbered names can avoid half of them.
+func (s *Summary) IsStandalone() bool {
+	sources := s.keySources()
+	unproven := slices.ContainsFunc(sources, func(in Note) bool { return !in.Dump.Standalone })
+	return len(sources) > 0 && !unproven && s.nodes.layout == nil
+}
+
 func (s *Summary) hasOnly(formats ...Format) bool {
 	return !slices.ContainsFunc(s.Inputs, func(in Note) bool { return !slices.Contains(formats, in.Format) })
 }
@@ -39,6 +47,8 @@ func (s *Summary) keyGaps() []slot.Range {
 	case s.Recipe().PicksSlots && s.picked == nil: // a summary file does not list the slots of its filter
 		return inventory.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), nil)
 	case s.hasOnly(Monitor) || slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format == Live }):
+		return nil
+	case s.IsStandalone():
 		return nil
 	case s.nodes.layout == nil:
 		return inventory.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), s.picked)
@@ -50,7 +60,7 @@ func (s *Summary) keyGaps() []slot.Range {
 
 func (s *Summary) requestGaps() []slot.Range {
 	watched := slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format == Monitor && IsLive(in.Name) })
-	if s.LoggedRequests == 0 || watched || s.hasOnly(AOF, RDB) {
+	if s.LoggedRequests == 0 || watched || s.hasOnly(AOF, RDB) || s.IsStandalone() {
 		return nil
 	}
 	keys := s.picked

@@ -93,6 +93,9 @@ func (s *Summary) useTopology(ctx context.Context, o *Options) {
 	if o.Topology != s.nodes.owners {
 		s.nodes.owners, s.nodes.holders = o.Topology, nil
 	}
+	if s.IsStandalone() {
+		return
+	}
 	hasAllNodes := func(in Note) bool { return in.Format == Live || in.Format == SlotStats || IsLive(in.Name) }
 	emptySummary := s.parts.count > 0 && slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Lines == 0 }) // Covered counts those
 	if emptySummary || s.cannotLackNodes() || o.Topology.Count() != slot.DefaultCount || slices.ContainsFunc(s.Inputs, hasAllNodes) {

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/slot"
 )
 
 // Format is the format of an input.
@@ -327,6 +328,8 @@ type Note struct {
 	Empty      bool               // the input has nothing but white space
 
 	HidesThreads bool // a running Dragonfly does not tell its number of threads
+
+	topology *slot.Topology // of running servers; a summary file does not keep it
 }
 
 // Server returns the product that had the keys, as package product names it. The version

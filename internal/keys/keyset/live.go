@@ -77,6 +77,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 	if err := o.origins.claimServers(note.Name, t, o); err != nil {
 		return err
 	}
+	note.topology = t
 	var mu sync.Mutex
 	var losses impact.Meter
 	var done []int

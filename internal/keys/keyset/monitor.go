@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
 )
@@ -49,6 +50,7 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 	for i := first; i < len(s.Inputs); i++ {
 		note := &s.Inputs[i]
 		note.Name = Redacted(url)
+		note.topology = watched.topology
 		note.Notices = watched.Notices()
 		if note.Lines == 0 && err == nil && !note.Notices.Has(MonitorCut) {
 			note.Notices.Addf(EmptyInput, "MONITOR showed no command in %s", o.Monitor)
@@ -80,6 +82,8 @@ type Watched struct {
 	Replicas  []*tap.Log // of those that have served reads
 	Losses    notice.List
 	Unwatched notice.List // on the other replicas
+
+	topology *slot.Topology
 }
 
 // Notices returns the notices of the logs, without full stops.
@@ -99,6 +103,7 @@ func RecordMonitor(ctx context.Context, cluster inspect.Cluster, o tap.MonitorOp
 	if err != nil {
 		return watched, err
 	}
+	watched.topology = t
 	o.Warn = onceEach(o.Warn)
 	o.Warn(tap.MonitorWarning(o.Duration))
 	var losses impact.Meter

@@ -93,6 +93,7 @@ type InputRow struct {
 	Service       string             `json:"service,omitempty"`        // the managed service of running servers
 	ReplicationID string             `json:"replication_id,omitempty"` // for RDB
 	ClusterNode   bool               `json:"cluster_node,omitempty"`   // the RDB file says that a node of a cluster wrote it
+	Standalone    bool               `json:"standalone,omitempty"`     // it proves that none did
 	Scanned       ScannedRow         `json:"scanned_server,omitzero"`
 
 	// The real product, if the sizes of its keys are modelled on another.
@@ -260,6 +261,7 @@ func (n *Note) Row() InputRow {
 		Servers:    n.Servers,
 		Period:     n.Period,
 		Service:    n.Service,
+		Standalone: n.Dump.Standalone,
 	}
 	if n.Format == RDB {
 		row.ClusterNode = n.Dump.Cluster
@@ -299,6 +301,7 @@ func (p *InputRow) note() (Note, error) {
 		Product:    p.OtherProduct,
 		Version:    p.OtherVersion,
 	}
+	n.Dump.Standalone = p.Standalone
 	n.Scanned = rdb.Info{Server: p.Scanned.Version, Cluster: p.Scanned.Cluster}
 	if p.Scanned.Product == rdb.Valkey.String() {
 		n.Scanned.Product = rdb.Valkey

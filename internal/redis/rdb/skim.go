@@ -80,6 +80,9 @@ type Info struct {
 	Functions   int    // number of function libraries
 	ModuleAux   int    // number of entries that modules wrote outside the keys
 	Commands    int    // number of commands that arrived during the save; they are ignored
+	// Standalone is set if the file proves that its server was not in a cluster: it has keys, but not the
+	// marks of their slots that a node of its version writes.
+	Standalone bool
 	// ModuleValues counts the keys of modules whose memory is unknown. They are
 	// counted with their size in the file.
 	ModuleValues int
@@ -173,6 +176,9 @@ type Skimmer struct {
 	frame  frame
 	pieces pieces
 
+	hasKeys   bool // the file selects a database, which no server does for an empty one
+	slotMarks bool // it marks slots in the way of Valkey or Redis Enterprise
+
 	sparseLog bool // the current string is a sparse HyperLogLog
 
 	templates map[uint64]uint64 // number of fields by template
@@ -210,7 +216,12 @@ func ReadHeader(in io.Reader) (Info, error) {
 }
 
 // Info returns the file's metadata, as far as it has been read.
-func (s *Skimmer) Info() Info { return s.info }
+func (s *Skimmer) Info() Info {
+	info := s.info
+	wouldMarkSlots := parseVersion(info.Server) >= version74 && info.Dragonfly.Version == ""
+	info.Standalone = s.hasKeys && wouldMarkSlots && !info.Cluster && !s.slotMarks
+	return info
+}
 
 // Offset returns the number of bytes read so far.
 func (s *Skimmer) Offset() int64 {
@@ -398,6 +409,7 @@ func (s *Skimmer) opcode(op byte) {
 	switch op {
 	case opEnterpriseAge, opEnterpriseSlot:
 		w.count()
+		s.slotMarks = true
 		if s.info.Product != Redis {
 			w.fail(s.unknown("opcode", op))
 		}
@@ -442,6 +454,7 @@ func (s *Skimmer) opcode(op byte) {
 	case opExpire:
 		s.entry.ExpireMillis = 1000 * littleEndian(w.bytes(4))
 	case opSelectDB:
+		s.hasKeys = true
 		db := w.count()
 		if db > maxDB {
 			w.fail(fmt.Errorf("database %d", db))
@@ -505,6 +518,8 @@ func (s *Skimmer) aux() {
 	case "redis-ver", "valkey-ver":
 		s.info.Server = value
 		s.setModel()
+	case "slot-info":
+		s.slotMarks = true
 	case "ctime":
 		s.info.CreatedUnix, _ = strconv.ParseInt(value, 10, 64) // 0 if it is invalid
 	case "repl-id":

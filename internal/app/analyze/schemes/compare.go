@@ -16,10 +16,10 @@ import (
 
 // Options say which clusters and schemes are compared.
 type Options struct {
-	Nodes, To  int           // the number of nodes before and after scaling
-	Virtual    []int         // for each ring, the number of points of a node
-	Timing     time.Duration // how long the look-ups of each scheme are timed
-	FromInputs bool          // the keys are not generated, so they may lack nodes
+	Nodes, To int           // the number of nodes before and after scaling
+	Virtual   []int         // for each ring, the number of points of a node
+	Timing    time.Duration // how long the look-ups of each scheme are timed
+	MayBePart bool          // the keys may be those of only some nodes of a cluster
 }
 
 var slotsLeftOut = notice.Define("hash_slots_left_out", notice.Note)
@@ -54,7 +54,7 @@ func Compare(ctx context.Context, keys [][]byte, o *Options) (*Report, error) {
 	for _, key := range keys {
 		bySlot[slot.Of(key)]++
 	}
-	if o.FromInputs && inventory.Gaps(bySlot, nil) != nil {
+	if o.MayBePart && inventory.Gaps(bySlot, nil) != nil {
 		kinds = kinds[1:]
 		r.Notices.Addf(slotsLeftOut, "Hash slots are left out, since these keys are from only a part of the slots: give those of all primaries, and enough --keys.")
 	}

@@ -1,0 +1,81 @@
+package keyset
+
+import (
+	"slices"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/inventory"
+	"slotbench/internal/redis/slot"
+)
+
+// This file says which servers hold the keys.
+
+// keySources returns the inputs that have keys of their own. The files of an append-only folder are one.
+func (s *Summary) keySources() (sources []Note) {
+	for _, in := range s.Inputs {
+		if last := len(sources) - 1; in.ContinuesLog() && last >= 0 {
+			sources[last].DBs = slices.Concat(sources[last].DBs, in.DBs)
+		} else if in.Format != Monitor {
+			sources = append(sources, in)
+		}
+	}
+	return sources
+}
+
+// RunningCluster returns the topology of the running cluster that holds all keys, or nil if there is none.
+func (s *Summary) RunningCluster() *slot.Topology {
+	sources := s.keySources()
+	if len(sources) == 0 {
+		sources = s.Inputs // only the commands were watched
+	}
+	if len(sources) != 1 {
+		return nil
+	}
+	if t := sources[0].topology; t != nil && len(t.Nodes) > 1 && t.Count() == slot.DefaultCount {
+		return t
+	}
+	return nil
+}
+
+// ServerLoad sums up the keys that were read from one server.
+type ServerLoad struct {
+	Addr, File  string // one of them names it
+	Keys, Bytes uint64
+}
+
+// ByServer returns the keys of each server, if the inputs are several servers that form no cluster.
+// Otherwise it returns nil.
+func (s *Summary) ByServer() (servers []ServerLoad) {
+	doubts := s.overlaps.Of(Overlap, inventory.Ambiguous, inventory.MixedDates)
+	mayBeSavesOfOne := len(doubts) > 0 && !s.hasOnly(Live, Monitor)
+	if s.Partial || mayBeSavesOfOne {
+		return nil
+	}
+	for _, in := range s.keySources() {
+		if !in.Format.withDBs() || in.isOfCluster() {
+			return nil
+		}
+		named := ServerLoad{File: in.Name}
+		if in.topology != nil {
+			named = ServerLoad{Addr: in.topology.Nodes[0].Addr()}
+		}
+		// Several URLs may name databases of one server.
+		at := slices.IndexFunc(servers, func(other ServerLoad) bool { return named.Addr != "" && other.Addr == named.Addr })
+		if at < 0 {
+			at = len(servers)
+			servers = append(servers, named)
+		}
+		for _, db := range in.DBs {
+			servers[at].Keys += uint64(db.Keys)
+			servers[at].Bytes += db.Bytes
+		}
+	}
+	if len(servers) < 2 || lists.SumOf(servers, func(l ServerLoad) uint64 { return l.Keys }) != s.Keys {
+		return nil
+	}
+	return servers
+}
+
+func (n *Note) isOfCluster() bool {
+	return n.Dump.Cluster || len(n.Servers) > 1 || (n.topology != nil && len(n.topology.Nodes) != 1)
+}
