@@ -1,10 +1,14 @@
 package keys
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
@@ -14,21 +18,103 @@ type Actual struct {
 	Skew         nodesSkew    `json:"skew"`
 	Nodes        []nodeReport `json:"nodes"`
 	SlotsGuessed bool         `json:"slots_guessed,omitempty"` // as in Report
+	// Standalone is set if the Nodes are servers that form no cluster, and so have no slots.
+	Standalone bool `json:"standalone,omitempty"`
+
+	running bool // the nodes were read through their URL
 }
 
 // ActualOf sums up the keys by the nodes that hold them.
 func ActualOf(s *keyset.Summary, owners *slot.Topology, slotsGuessed bool) *Actual {
 	r := Report{SlotsGuessed: slotsGuessed}
 	r.addNodes(owners, loadsBySlot(s), s, nil)
-	return &Actual{r.Skew, r.Nodes, slotsGuessed}
+	return &Actual{Skew: r.Skew, Nodes: r.Nodes, SlotsGuessed: slotsGuessed}
+}
+
+// findActual returns the real nodes or servers, or nil if the inputs do not tell of several.
+func findActual(s *keyset.Summary, o *Options) *Actual {
+	if o.Actual != nil {
+		return ActualOf(s, o.Actual, o.Guessed)
+	}
+	if owners := s.RunningCluster(); owners != nil && s.Covered(keyset.Keys) == nil && !s.Partial {
+		a := ActualOf(s, owners, false)
+		a.running = true
+		return a
+	}
+	if servers := s.ByServer(); servers != nil {
+		return actualServers(s, servers)
+	}
+	return nil
+}
+
+// actualServers compares servers among which an application or a proxy divides the keys.
+func actualServers(s *keyset.Summary, servers []keyset.ServerLoad) *Actual {
+	a := &Actual{Standalone: true}
+	for i, server := range servers {
+		share := report.Share(server.Keys, s.Keys)
+		a.Nodes = append(a.Nodes, nodeReport{
+			Node: i, Addr: server.Addr, File: server.File, Keys: server.Keys, Bytes: server.Bytes,
+			KeysShare: share, OverMean: share * float64(len(servers)),
+		})
+	}
+	skew := func(m keyset.Measure) rebalance.NodeSkew {
+		loads := lists.Map(a.Nodes, func(n nodeReport) float64 { return float64(m.Of(n.Keys, n.Bytes, 0)) })
+		return rebalance.SkewOfNodes(loads, drawsOf(s, m))
+	}
+	a.Skew.Keys = skew(keyset.Keys)
+	if s.HasBytes {
+		a.Skew.Bytes = new(skew(keyset.Bytes))
+	}
+	return a
 }
 
 // String returns a sentence on the skew.
 func (a *Actual) String() string {
-	skews := lists.Map(a.Skew.known(), func(n measureSkew) string {
+	skews := human.Enumerate(lists.Map(a.Skew.known(), func(n measureSkew) string {
 		return fmt.Sprintf("%s by %s (%s)", human.Ratio(n.MaxOverMean), n.by, a.Nodes[n.Fullest].name())
-	})
-	return fmt.Sprintf("The files are of %s, with a real slot skew of %s.", human.Counted(len(a.Nodes), "node"), human.Enumerate(skews, "and"))
+	}), "and")
+	switch {
+	case a.Standalone:
+		return fmt.Sprintf("The keys are on %d servers, with a real skew of %s.", len(a.Nodes), skews)
+	case a.running:
+		return fmt.Sprintf("The cluster has %d nodes, with a real slot skew of %s.", len(a.Nodes), skews)
+	}
+	return fmt.Sprintf("The files are of %s, with a real slot skew of %s.", human.Counted(len(a.Nodes), "node"), skews)
+}
+
+// actualLead returns the sentence that follows the skew of the assumed nodes.
+func (r *Report) actualLead() []human.Line {
+	if r.Actual == nil {
+		return nil
+	}
+	return human.Say(r.Actual.String())
+}
+
+// actualSection lists the real nodes or servers, the fullest first.
+func (r *Report) actualSection() human.Section {
+	a := r.Actual
+	if a == nil || len(a.Nodes) < 2 {
+		return human.Section{}
+	}
+	noun := "node"
+	if a.Standalone {
+		noun = "server"
+	}
+	skew := a.Skew.leading(r.focus)
+	load := func(n nodeReport) uint64 { return skew.measure.Of(n.Keys, n.Bytes, n.Ops) }
+	total := lists.SumOf(a.Nodes, load)
+	nodes := slices.Clone(a.Nodes)
+	slices.SortStableFunc(nodes, func(a, b nodeReport) int { return cmp.Compare(load(b), load(a)) })
+	known := r.Totals
+	known.HasOps = a.Skew.Ops != nil
+	t := human.NewTable(noun, "keys", "bytes", "ops", "of "+skew.by, "× mean").Names(0).Named("actual")
+	for _, n := range nodes {
+		share := report.Share(load(n), total)
+		row := append([]human.Cell{human.Text("node", n.name())}, known.Loads(n.Keys, n.Bytes, n.Ops)...)
+		t.Put(append(row, human.Value("load_share", share, human.Percent),
+			human.Value("skew_ratio", share*float64(len(nodes)), human.Ratio).With("metric", skew.by))...)
+	}
+	return human.Section{Role: human.Detail, Title: "The real " + noun + "s", Table: report.First(report.MaxNodeRows, t)}
 }
 
 func loadsBySlot(s *keyset.Summary) (bySlot [3][]uint64) {

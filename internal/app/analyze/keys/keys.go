@@ -263,8 +263,8 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 	}
 	r.FromRDB = s.HasModelledMemory()
 	bySlot := loadsBySlot(s)
-	if r.Assumed = o.Assumed; o.Assumed && o.Actual != nil {
-		r.Actual = ActualOf(s, o.Actual, o.Guessed)
+	if r.Assumed = o.Assumed; o.Assumed {
+		r.Actual = findActual(s, o)
 	}
 	r.SlotsGuessed = o.Guessed && !o.Assumed
 	r.addNodes(o.Owners, bySlot, s, mined)

@@ -68,7 +68,7 @@ func (r *Report) Document() *human.Document {
 		doc.Sections[i].Role = cmp.Or(doc.Sections[i].Role, human.Answer)
 	}
 	add(r.adviceSections()...)
-	add(r.barsSection(), balance)
+	add(r.actualSection(), r.barsSection(), balance)
 	add(later...)
 	add(report.Detail(human.Section{Title: "Inputs", Notes: human.Say(r.describeInputs()...)}))
 	for _, s := range r.detailSections() {
@@ -96,7 +96,7 @@ const notableExpiredShare = 0.01
 // lead returns the report's opening lines: the slot skew, the count and size of all
 // keys, of those that never expire and of idle ones, and the servers' own figure.
 func (r *Report) lead() []human.Line {
-	lines := slices.Concat(r.skewLead(), busiestNode(r.Efforts), human.Say(r.describeAll()), r.tagsLead())
+	lines := slices.Concat(r.skewLead(), r.actualLead(), busiestNode(r.Efforts), human.Say(r.describeAll()), r.tagsLead())
 	if r.HasOps && r.LoggedRequests == 0 && !r.OpsAreMicros {
 		lines = append(lines, human.Say("They get "+human.Counted(r.Ops, "operation")+".")...)
 	}
@@ -112,9 +112,6 @@ func (r *Report) lead() []human.Line {
 		if v.Idle != nil && (v.Idle.Keys > 0 || r.Measured == 0) {
 			lines = append(lines, human.Say(r.describeTotal("were not used for 30 days", *v.Idle, v.IdleError))...)
 		}
-	}
-	if r.Actual != nil {
-		lines = append(lines, human.Say(r.Actual.String())...)
 	}
 	return slices.Concat(lines, r.usedMemory(), r.threadLead())
 }
