@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
 )
 
 // TestDumpAgainstItsServer has keys for which MEMORY USAGE and the model of a dump disagree.
@@ -18,7 +19,8 @@ func TestDumpAgainstItsServer(t *testing.T) {
 		write  string
 		unit   string
 	}{
-		"hash":    {peer.Redis8, "redis.call('HSET', 'k', 'f' .. i, string.rep('v', 20))", "keys"},
+		"hash":    {peer.Redis8, "redis.call('HSET', 'k', 'f' .. i, string.rep('v', 20))", "bytes"},
+		"streams": {peer.Redis8, "if i < 50 then redis.call('XADD', 'k:' .. i, '*', 'f', 'v') end", "bytes"},
 		"strings": {peer.Redis8, "redis.call('SET', 'k:' .. i, 'v')", "bytes"},
 		"set":     {peer.Redis7, "redis.call('SADD', 'k', 'm' .. i)", "bytes"},
 		"pending": {peer.Redis7, "redis.call('XADD', 'k', '1-' .. i, 'f', 'v') redis.pcall('XGROUP', 'CREATE', 'k', 'g', 0) " +
@@ -30,7 +32,7 @@ func TestDumpAgainstItsServer(t *testing.T) {
 			conn.Text("EVAL", "for i = 1, 1000 do "+test.write+" end return 'OK'", "0")
 			conn.Text("SAVE")
 			dump := filepath.Join(conn.Value("CONFIG", "GET", "dir").Elems[1].Text, "dump.rdb")
-			out := expect(t, []string{"diff", dump, "redis://" + addr, "--format", "json"})
+			out := expect(t, []string{"diff", dump, "redis://" + addr, "--interval=1d", "--format", "json"})
 			if text := strings.ReplaceAll(out, " ", ""); !strings.Contains(text, `"changed":false`) || !strings.Contains(text, `"unit":"`+test.unit) {
 				t.Errorf("want no change in %s: %s", test.unit, out)
 			}
@@ -43,6 +45,43 @@ func TestDumpAgainstItsServer(t *testing.T) {
 					t.Errorf("%s: %+v, want values of about 20 bytes", input, shape)
 				}
 			}
+		})
+	}
+}
+
+func TestGrowthFromADumpToItsServer(t *testing.T) {
+	testkit.Long(t)
+	const pages = "for i = 1, 500 do r('SET', 'page:' .. i, string.rep('x', bytes)) end"
+	for name, test := range map[string]struct {
+		others, text string
+		byBytes      int // the exit code of a gate that only the sizes break
+	}{
+		"a tiny hash": {"r('HSET', 'config', 'f', 'v')", "page:*", gate.ExitBroken},
+		"short streams": {
+			"for i = 1, 2000 do r('XADD', 'events:' .. i, '*', 'f', 'v') end", "Only the numbers of keys", gate.ExitCannotTell,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := dialServer(t, peer.Redis8.Start(t))
+			s.lua(test.others + " local bytes = 500 " + pages)
+			dump := s.save()
+			if !overviewOf(t, s.url).Servers[0].Miscounts {
+				t.Skip("needs Redis 8.6 or later")
+			}
+			s.lua("local bytes = 2500 " + pages)
+			args := []string{"diff", dump, s.url, "--interval=1d", "--node-memory=100mb"}
+			expect(t, args, test.text, "!Nothing has grown")
+			judge := func(limit string, want int) {
+				code, stdout, stderr := analyze(t, "", append(args, "--gate", limit, "--cannot-tell-exit=4")...)
+				if code != want {
+					t.Errorf("%s: exit %d, want %d: %s%s", limit, code, want, stdout, stderr)
+				}
+			}
+			for _, limit := range []string{"growth < 20%", "growth < 100kB", "full > 365d", "headroom > 365d"} {
+				judge(limit, test.byBytes)
+			}
+			s.lua("for i = 1, 1000 do r('SET', 'new:' .. i, 'v') end")
+			judge("growth < 20%", gate.ExitBroken)
 		})
 	}
 }

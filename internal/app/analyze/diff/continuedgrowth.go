@@ -72,10 +72,11 @@ type cohort struct {
 	leftSeconds float64 // the same in NEW alone
 	errorBytes  float64
 	renewal     renewal
+	doubted     bool // an error of MEMORY USAGE may explain the change in their size
 }
 
 // cohortsOf divides the patterns. Keys count as never expiring unless NEW says otherwise.
-func cohortsOf(pairs []prefixtree.Pair, renewals []renewal, newer *keyset.Summary) (all []cohort) {
+func (j judge) cohortsOf(pairs []prefixtree.Pair, renewals []renewal, newer *keyset.Summary) (all []cohort) {
 	for i := range pairs {
 		p := &pairs[i]
 		whole := cohort{
@@ -83,6 +84,7 @@ func cohortsOf(pairs []prefixtree.Pair, renewals []renewal, newer *keyset.Summar
 			old:        amount{float64(p.Old.Keys), float64(p.Old.Bytes)},
 			new:        amount{float64(p.New.Keys), float64(p.New.Bytes)},
 			errorBytes: math.Hypot(p.Old.Errors.Bytes, p.New.Errors.Bytes),
+			doubted:    j.doubted(p) != 0,
 		}
 		if (p.New.Dated == p.New.Forever && p.Old.Dated == p.Old.Forever) || p.New.Dated < p.New.Keys {
 			all = append(all, whole)
@@ -184,7 +186,7 @@ func (r *Report) addTrend(cohorts []cohort, a, b *keyset.Summary, upgraded bool)
 		measured := g.Bytes
 		if change := c.new.each() - c.old.each(); c.old.keys > 0 && c.new.keys > 0 {
 			switch {
-			case r.methodsDiffer && math.Abs(change) <= methodShare*max(c.old.each(), c.new.each())+methodBytes:
+			case c.doubted, r.methodsDiffer && math.Abs(change) <= methodShare*max(c.old.each(), c.new.each())+methodBytes:
 				g.Bytes = byKeys
 			case upgraded && change <= upgradeShare*c.old.each()+methodBytes:
 				t.UpgradeBytes += g.Bytes - byKeys

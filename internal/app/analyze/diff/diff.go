@@ -16,9 +16,7 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/prefixtree"
 	"slotbench/internal/redis/product"
@@ -51,7 +49,7 @@ type Report struct {
 	Seconds     float64 `json:"seconds"`
 	SecondsFrom string  `json:"seconds_from,omitempty"` // "inputs" or "given"
 
-	Unit    string `json:"unit"` // of every growth: bytes, or keys if an input has no sizes
+	Unit    string `json:"unit"` // of every growth: bytes, or keys if the sizes are missing or not comparable
 	Changed bool   `json:"changed"`
 	// Growth is the difference of the totals, without what the errors of the readings
 	// explain. Error is by how much it may still be wrong.
@@ -78,6 +76,9 @@ type Report struct {
 	covered       keyset.Covered // by NEW, unless a filter has chosen the slots
 	common        *commonSlots   // set if only those are compared
 	unsure        bool           // the inputs may not be the same whole system, one after the other
+	sizesUnused   bool           // both inputs have sizes, but only the numbers of keys are compared
+	miscounted    bool           // that is the fault of MEMORY USAGE
+	doubtedGrowth float64        // what was taken for a small error of MEMORY USAGE, but may be real
 	firstFullDays *float64       // the earliest DaysToFull of all nodes
 }
 
@@ -170,7 +171,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 			if upgraded {
 				least = roughKeyGrowth
 			}
-			cohorts = cohortsOf(pairs, renewalsOf(pairs, older, newer, r.Seconds, least), b)
+			cohorts = r.cohortsOf(pairs, renewalsOf(pairs, older, newer, r.Seconds, least), b)
 		}
 		if r.Seconds > 0 {
 			r.addTrend(cohorts, a, b, upgraded)
@@ -189,7 +190,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 	}
 	r.unsure = r.Notices.Has(wrongOrder) || r.Notices.Has(otherSlots) || r.copiesDisagree() || isUnsure(a, o) || isUnsure(b, o)
 	for _, g := range o.Gates {
-		if g.Metric == Growth && !g.Relative && !r.byBytes {
+		if g.Metric == Growth && !g.Relative && !r.byBytes && !r.sizesUnused {
 			return r, fmt.Errorf("--gate %q: an input has no sizes; a limit in percent applies to the number of keys", g.Text)
 		}
 		r.Gates = append(r.Gates, r.judgeGate(g))
@@ -225,6 +226,7 @@ func (r *Report) limitToCommonSlots(a, b *keyset.Summary, owners *slot.Topology)
 	}
 	r.Changed = r.Growth != 0
 	r.Unplaced, r.LeftOut = r.Growth, 0
+	r.doubtedGrowth = 0
 	r.Kinds, r.Keys, r.Slots = []Kind{}, []Key{}, nil
 	r.Trend, r.Outside, r.Overstated = nil, nil, nil
 }
@@ -253,6 +255,7 @@ const deviations = 4
 func (r *Report) addKinds(pairs []prefixtree.Pair, a, b *keyset.Summary) {
 	placed, variance := 0.0, 0.0
 	for i := range pairs {
+		r.doubtedGrowth += r.doubted(&pairs[i])
 		if k, changed := r.kind(&pairs[i]); changed {
 			r.Kinds = append(r.Kinds, k)
 			placed += k.Growth
@@ -299,26 +302,20 @@ func (r *Report) chooseUnit(a, b *keyset.Summary) {
 	switch other := report.Unmodelled(a.Inputs); {
 	case (!a.HasBytes && a.Keys > 0) || (!b.HasBytes && b.Keys > 0):
 	case methodsDiffer && other != "" && other == report.Unmodelled(b.Inputs):
+		r.sizesUnused = true
 		r.Notices.Addf(onlyOneSized, "A file does not tell the sizes that its keys have on %s, so the keyspaces are compared by the number of keys. "+
 			"To compare bytes, keep a summary of the running server ("+shell.Program("analyze")+" keys URL --partial).", other)
 	case (a.HasModelledMemory() && isMiscounted(b)) || (b.HasModelledMemory() && isMiscounted(a)):
+		r.sizesUnused = true
+		r.miscounted = true
 		r.Notices.Addf(onlyOneSized, "MEMORY USAGE misjudges this server's collections or pending entries, so the keyspaces are compared "+
 			"by the number of keys. To compare bytes, give two RDB files, or add --replication.")
 	default:
 		r.byBytes = true
 		r.Unit = "bytes"
 		r.methodsDiffer = methodsDiffer
+		r.miscount = smallMiscountOf(a, b)
 	}
-}
-
-// isMiscounted reports whether sizes from MEMORY USAGE are too far from those of a dump to compare them.
-func isMiscounted(s *keyset.Summary) bool {
-	if s.HasModelledMemory() || s.NoSizes != "" {
-		return false
-	}
-	texts := lists.SumOf(s.Values.Kinds[rdb.String][:], func(t keyset.Total) uint64 { return t.Keys })
-	miscounts := slices.ContainsFunc(s.Servers(), func(server footprint.Server) bool { return server.Miscounts })
-	return (miscounts && texts < s.Keys) || size.DoubtPending(s) != nil
 }
 
 // serverOf returns the product and release of the first dump or running server, or "".

@@ -103,7 +103,10 @@ func (r *Report) addNodes(a, b *keyset.Summary, o Options) error {
 		return nil
 	}
 	switch {
-	case !r.byBytes && r.Old.HasBytes && r.New.HasBytes:
+	case r.miscounted: // that depends on the day's data, so a job that worked yesterday still gets its report
+		r.Notices.Addf(noForecast, "There is no forecast, since that needs the growth in bytes.")
+		return nil
+	case r.sizesUnused:
 		return errors.New("--node-memory: this product's files and servers give different sizes; keep a summary of the server as OLD (" + shell.Program("analyze") + " keys URL --partial)")
 	case !r.byBytes:
 		return errors.New("--node-memory: an input has no sizes; want RDB files, running servers, or CSV with a column bytes")

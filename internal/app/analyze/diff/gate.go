@@ -23,14 +23,20 @@ var GateMetrics = gate.Table{
 
 // judgeGate returns the outcome of a gate. No gate holds on inputs that are in doubt.
 func (r *Report) judgeGate(g gate.Gate) gate.Result {
+	const onlyCounts = "only the numbers of keys are compared"
 	var reading gate.Reading
-	switch g.Metric {
-	case Growth:
+	switch {
+	case r.sizesUnused && !g.Relative:
+		reading.Detail = onlyCounts
+	case g.Metric == Growth:
 		reading = r.growthReading(g.Relative)
-	case Full:
+	case g.Metric == Full:
 		reading = r.daysReading(r.firstFullDays, "is full")
-	case Headroom:
+	case g.Metric == Headroom:
 		reading = r.daysReading(r.Forecast.DaysToReserve, "cuts into its headroom")
+	}
+	if r.sizesUnused {
+		reading.Add(gate.NoPass(onlyCounts))
 	}
 	if r.unsure {
 		reading.Add(gate.NoPass("the inputs are in doubt"))
@@ -48,6 +54,9 @@ func (r *Report) growthReading(relative bool) gate.Reading {
 		scale = max(r.oldAmount(), 1)
 	}
 	reading := gate.Reading{Value: new(value / scale)}
+	if r.doubtedGrowth != 0 {
+		reading.Add(gate.MayBe("MEMORY USAGE may misjudge collections; add --replication", (value+r.doubtedGrowth)/scale))
+	}
 	if r.Error > 0 {
 		reading.Interval = &gate.Interval{Low: (value - r.Error) / scale, High: (value + r.Error) / scale}
 	}

@@ -50,6 +50,7 @@ const (
 type judge struct {
 	byBytes       bool
 	methodsDiffer bool
+	miscount      *smallMiscount // nil if there can be none
 }
 
 // kind returns the change of a kind, and reports whether it exceeds the errors.
@@ -69,6 +70,7 @@ func (j judge) kind(p *prefixtree.Pair) (k Kind, changed bool) {
 	k.Error = keysError
 	if j.byBytes {
 		k.ByKeys, k.BySize = j.split(k.OldKeys, k.NewKeys, k.OldBytes, k.NewBytes)
+		k.BySize -= j.doubted(p)
 		k.Growth = k.ByKeys + k.BySize
 		k.Error = math.Hypot(p.Old.Errors.Bytes, p.New.Errors.Bytes)
 	}

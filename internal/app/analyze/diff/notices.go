@@ -34,6 +34,7 @@ var (
 	assumedRenewal   = notice.Define("ttl_renewal_assumed", notice.Warning, Full, Headroom)
 	assumedRenaming  = notice.Define("renaming_assumed", notice.Warning, Full, Headroom)
 	shortInterval    = notice.Define("short_interval", notice.Warning, Full, Headroom)
+	noForecast       = notice.Define("no_forecast", notice.Warning, Full, Headroom)
 	noInterval       = notice.Define("no_interval", notice.Note, Full, Headroom)
 	withinError      = notice.Define("change_within_error", notice.Note, Growth)
 	unplaced         = notice.Define("growth_of_no_pattern", notice.Note, Growth)
@@ -71,9 +72,9 @@ func (r *Report) compareInputs(older, newer *Reading) {
 	before := older.Summary.Bins.BySlot(keyset.Keys, slot.DefaultCount)
 	after := newer.Summary.Bins.BySlot(keyset.Keys, slot.DefaultCount)
 	const otherNodes = "Only %s has keys in the slots %s. If the inputs are not of the same nodes, or slots have moved, that is no change."
-	if gaps := inventory.Gaps(before, after); len(gaps) > 0 {
+	if gaps := inventory.Gaps(before, after); len(gaps) > 0 && !older.Summary.IsStandalone() {
 		r.Notices.Addf(otherSlots, otherNodes, "NEW", inventory.DescribeGaps(gaps))
-	} else if gaps := inventory.Gaps(after, before); len(gaps) > 0 {
+	} else if gaps := inventory.Gaps(after, before); len(gaps) > 0 && !newer.Summary.IsStandalone() {
 		r.Notices.Addf(otherSlots, otherNodes, "OLD", inventory.DescribeGaps(gaps))
 	}
 	if longest := max(r.Old.period.Seconds(), r.New.period.Seconds()); r.SecondsFrom == "inputs" && longest > looseShare*r.Seconds {

@@ -27,7 +27,7 @@ func (r *Report) Document() *human.Document {
 		shrank.Role = human.Detail
 	}
 	return &human.Document{Title: "Keyspace growth", Sections: []human.Section{
-		{Lead: slices.Concat(r.lead(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
+		{Lead: slices.Concat(r.lead(), r.describeUnusedSizes(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
 		gate.Section(r.Gates),
 		{Pictures: r.pictures()},
 		r.summary(),
@@ -106,6 +106,9 @@ func (r *Report) headline() []human.Line {
 	}
 	if !r.Changed {
 		text, tone := "Nothing has grown or shrunk"+within, human.Good
+		if r.sizesUnused || r.doubtedGrowth != 0 {
+			return human.Say("The number of keys has not changed" + within + ".")
+		}
 		if r.Outside != nil {
 			text, tone = "The keys have not changed"+within, human.Plain
 		}
@@ -130,6 +133,23 @@ func (r *Report) headline() []human.Line {
 		lines = append(lines, human.Say(fmt.Sprintf("The key patterns below %s together: %s.", report.Shorten(prefix), r.signed(gained)))...)
 	}
 	return lines
+}
+
+// describeUnusedSizes says which sizes the headline leaves out, although both inputs have them.
+func (r *Report) describeUnusedSizes() []human.Line {
+	if r.doubtedGrowth != 0 {
+		return human.Say(r.signed(r.doubtedGrowth) + " in collections may be an error of MEMORY USAGE, and are left out; " +
+			"--replication tells.")
+	}
+	if !r.sizesUnused {
+		return nil
+	}
+	text := "Only the numbers of keys are compared, not their sizes."
+	if before, after := r.Old.Usages, r.New.Usages; len(before) > 0 && len(before) == len(after) {
+		text += fmt.Sprintf(" used_memory went from %s to %s.",
+			human.Bytes(sumOf(before).UsedBytes), human.Bytes(sumOf(after).UsedBytes))
+	}
+	return []human.Line{{Text: text, Tone: human.Fair}}
 }
 
 // describeLeader returns a clause on the kind that has changed the most in the
