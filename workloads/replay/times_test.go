@@ -67,3 +67,28 @@ func TestACatchUpDeletesWhatHadExpired(t *testing.T) {
 		t.Errorf("got\n%s, want\n%s", got, want)
 	}
 }
+
+// The replay begins 1,000 s after the log did.
+func TestRetimedExpiriesCountFromTheReplay(t *testing.T) {
+	log := logOf("0 a ping; 2000000 a expireat k 1700000006; 3000000 a pexpireat k 1700000008000; 9000000 a ping")
+	o := surveyed(t, Options{StartNanos: (logSeconds + 1000) * 1e9}, log).Options()
+	o.Speed = 2
+	got := transcript(t, New(o), false)
+	for _, want := range []string{"PEXPIREAT k 1700001003000;", "PEXPIREAT k 1700001004000;"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q in %s", want, got)
+		}
+	}
+}
+
+// Dragonfly has no HPEXPIRE.
+func TestHEXPIREStaysInSeconds(t *testing.T) {
+	log := logOf("0 a hexpire k 6 fields 1 f; 9000000 a ping")
+	o := surveyed(t, Options{StartNanos: logSeconds * 1e9}, log).Options()
+	for speed, seconds := range map[float64]string{0.3: "20", 1: "6", 2: "3", 5: "2", 100: "1"} {
+		o.Speed = speed
+		if got := transcript(t, New(o), false); !strings.Contains(got, "HEXPIRE k "+seconds+" fields") {
+			t.Errorf("at speed %g: want %s s in %s", speed, seconds, got)
+		}
+	}
+}
