@@ -49,6 +49,14 @@ func (c Client) LastCommand() *keyspec.Command {
 	return keyspec.Find([][]byte{[]byte(name), []byte(subcommand)})
 }
 
+// isOtherNode reports whether a connection is another server's, and could pass for an application's.
+func (c Client) isOtherNode() bool {
+	if c["cmd"] == "" { // Dragonfly lists no commands, but names the links of its replicas
+		return strings.HasPrefix(c["name"], "repl_ctrl_") || strings.HasPrefix(c["name"], "repl_flow_")
+	}
+	return c["cmd"] == "restore-asking" // a node keeps the connection of its last MIGRATE for ten seconds
+}
+
 // OtherClients returns the clients that connected to a node before the run did. If the node
 // does not tell when that was, it returns all clients, and onlyOthers is false.
 func (s Target) OtherClients(ctx context.Context, node int) (clients []Client, onlyOthers bool, err error) {
@@ -75,7 +83,7 @@ func clientsBefore(list string, own int) (clients []Client) {
 		if id, _ := strconv.Atoi(client["id"]); own > 0 && id >= own {
 			continue
 		}
-		if client["cmd"] != "restore-asking" { // a node keeps the connection of its last MIGRATE for ten seconds
+		if !client.isOtherNode() {
 			clients = append(clients, client)
 		}
 	}

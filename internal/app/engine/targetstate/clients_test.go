@@ -32,6 +32,8 @@ func TestCheckUnused(t *testing.T) {
 		"an exporter":            {reply: exporter, unused: true},
 		"no last commands":       {reply: "id=1 addr=worker idle=9 phase=process\nid=2 addr=run idle=0 phase=process"},
 		"nobody but the run":     {reply: "id=2 addr=run idle=0 phase=process", unused: true},
+		"Dragonfly's replica":    {reply: "id=1 name=repl_ctrl_1\nid=2 name=repl_flow_1\nid=3 addr=run", unused: true},
+		"a similar name":         {reply: "id=1 name=repl_worker\nid=3 addr=run"},
 		"a nil reply":            {},
 		"a failover by Sentinel": {reply: exporter, watches: true},
 	} {
