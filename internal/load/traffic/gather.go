@@ -19,12 +19,14 @@ const (
 
 // Gather returns a log in the order that Redis writes: the calls of a script follow it at once, and the
 // commands of a transaction are adjacent up to its EXEC. Dragonfly's threads mix these lines with those of
-// other requests. The log of any other server is returned as it is.
+// other requests. It also adds the EXEC of an aborted transaction, which Dragonfly leaves out. The log of any
+// other server is returned as it is.
 func Gather(log *bufio.Reader, stamps Stamps) *bufio.Reader {
 	if !stamps.dragonfly {
 		return log
 	}
-	return bufio.NewReaderSize(&gatherer{in: bufio.NewReaderSize(log, MaxLineBytes), stamps: stamps}, log.Size())
+	g := &gatherer{in: bufio.NewReaderSize(log, MaxLineBytes), stamps: stamps, watching: map[string]bool{}}
+	return bufio.NewReaderSize(g, log.Size())
 }
 
 type gatherer struct {
@@ -33,6 +35,7 @@ type gatherer struct {
 	stamps       Stamps
 	command      Command
 	transactions Transactions
+	watching     map[string]bool // the clients whose next transaction a WATCH may abort
 
 	queue []*gathered // by their first lines
 	open  []*gathered // those that may get more lines, in the same order; one for a client at most
@@ -46,6 +49,27 @@ type gathered struct {
 	nanos  int64
 	offset int // in the log
 	script *script
+
+	// The first command after a MULTI has these. The later ones keep their own places in the
+	// queue, until it is known that they were in a transaction.
+	exec  []byte // the line to put before it, if they were not
+	later []*gathered
+}
+
+// latest returns the command to which a script's calls belong.
+func (r *gathered) latest() *gathered {
+	if len(r.later) > 0 {
+		return r.later[len(r.later)-1]
+	}
+	return r
+}
+
+// join moves the later commands of a transaction to its first.
+func (r *gathered) join() {
+	for _, command := range r.later {
+		r.Write(command.Bytes())
+		command.Reset()
+	}
 }
 
 // script is a run of a script, in the latest line of its client.
@@ -65,7 +89,7 @@ func (g *gatherer) Read(p []byte) (int, error) {
 		return 0, g.err
 	}
 	n, _ := g.queue[0].Read(p)
-	if g.queue[0].Len() == 0 {
+	for len(g.queue) > 0 && g.queue[0].Len() == 0 {
 		g.queue[0] = nil
 		g.queue = g.queue[1:]
 	}
@@ -77,24 +101,40 @@ func (g *gatherer) readLine() {
 	if !errors.Is(err, bufio.ErrBufferFull) {
 		g.err = err
 	}
-	c, r := &g.command, &gathered{offset: g.bytes}
+	c, fresh := &g.command, &gathered{offset: g.bytes}
+	r := fresh
 	if err != nil || c.Parse(bytes.TrimRight(line, "\r\n")) != nil || c.Split() != nil {
-		g.open = nil // no line overtakes this one, so it keeps its number for whoever reports it
+		for len(g.open) > 0 { // no line overtakes this one, so it keeps its place for whoever reports it
+			g.endOldest()
+		}
 	} else {
 		r.nanos, _ = g.stamps.Nanos(c.Stamp)
 		for len(g.open) > 0 && (r.nanos-g.open[0].nanos > maxGatherNanos || r.offset-g.open[0].offset > maxGatherBytes) {
-			g.open = g.open[1:]
+			g.endOldest()
 		}
 		r = g.requestOf(c, r)
 	}
-	if r.Len() == 0 {
+	if r == fresh {
 		g.queue = append(g.queue, r)
 	}
 	r.Write(line)
 	g.bytes += len(line)
 }
 
-// requestOf returns the open request that a command continues, or else r.
+// endOldest stops waiting for more lines of the oldest request. A transaction that lacks
+// its EXEC was aborted if it followed a WATCH; any other is just slow or cut off.
+func (g *gatherer) endOldest() {
+	r := g.open[0]
+	g.open = g.open[1:]
+	if r.exec != nil && g.watching[r.client] {
+		g.abortBefore(r)
+	} else {
+		r.join()
+	}
+}
+
+// requestOf returns what gets the line of a command: the script that has called it, the transaction
+// that it ends, or else r.
 func (g *gatherer) requestOf(c *Command, r *gathered) *gathered {
 	spec := keyspec.Find(c.Args)
 	var keys []string
@@ -109,19 +149,32 @@ func (g *gatherer) requestOf(c *Command, r *gathered) *gathered {
 	if spec != nil && spec.Script() && len(c.Args) > 1 {
 		r.script = &script{id: string(c.Args[1]), keys: keys}
 	}
+	if g.transactions.Open(c.Client) {
+		r.exec = execLine(c)
+	}
+	first := r // of the client's commands since its MULTI
+	at := slices.IndexFunc(g.open, func(o *gathered) bool { return o.client == r.client })
+	if at >= 0 && r.exec != nil {
+		first = g.open[at]
+	}
+	if r.exec != nil && cannotBeQueued(spec) {
+		g.abortBefore(first)
+		first = r
+	}
 	queued := g.transactions.Open(c.Client)
 	completes := g.transactions.Follow(c.Client, spec)
-	if i := slices.IndexFunc(g.open, func(o *gathered) bool { return o.client == r.client }); i >= 0 {
-		earlier := g.open[i]
-		if completes || !queued {
-			g.open = slices.Delete(g.open, i, i+1)
-		}
-		if queued {
-			earlier.script = r.script
-			return earlier
-		}
+	g.followWatch(r.client, spec, completes)
+	if at >= 0 && (completes || !queued) {
+		g.open = slices.Delete(g.open, at, at+1)
 	}
-	if r.script != nil || (queued && !completes) {
+	switch {
+	case first != r && completes:
+		first.join()
+		return first
+	case first != r:
+		first.script = r.script
+		first.later = append(first.later, r)
+	case r.script != nil || (queued && !completes):
 		g.open = append(g.open, r)
 	}
 	return r
@@ -151,7 +204,7 @@ func (g *gatherer) caller(name string, keys []string) *gathered {
 		}
 		if running != nil {
 			running.script.lastCall = g.bytes
-			return running
+			return running.latest()
 		}
 	}
 	return nil

@@ -19,6 +19,13 @@ var gatherCases = map[string]struct{ log, want string }{
 	"NOSCRIPT":            {"a EVALSHA s 1 k; a EVAL t 1 k; b PING; lua GET k", "0132"},
 	"a queued script":     {"a MULTI; a EVAL s 1 k; b PING; lua GET k; a EXEC", "01342"},
 	"the ends of the log": {"lua GET k; a EXEC; a MULTI; a GET k; b PING; a GET l", "012354"},
+
+	// An added EXEC has the number of the line after it.
+	"a WATCH that holds":   {"a WATCH k; a MULTI; a GET k; b PING; a GET l; a EXEC", "012453"},
+	"an abort, a retry":    {"a WATCH k; a MULTI; a WATCH k; a MULTI; a GET k; b PING; a EXEC", "01223465"},
+	"an abort, no retry":   {"a WATCH k; a MULTI; a GET k; b PING; a GET l", "012234"},
+	"an abort, a script":   {"a MULTI; a UNWATCH; b PING; a EVAL s 1 k; b PING; lua GET k; a MULTI", "01123546"},
+	"a WATCH that is over": {"a WATCH k; a UNWATCH; a MULTI; a GET k; b PING; a GET l", "012354"},
 }
 
 func numberedLog(lines, stamp string) (log string) {
@@ -37,7 +44,7 @@ func TestGather(t *testing.T) {
 		if err := Merge(out, []Source{{Log: strings.NewReader(dragonfly), Stamps: StampsFrom(true)}}); err != nil || out.Flush() != nil {
 			t.Fatal(err)
 		}
-		for log, want := range map[string]string{dragonfly: c.want, merged.String(): c.want, numberedLog(c.log, "1.000000"): "012345678"[:len(c.want)]} {
+		for log, want := range map[string]string{dragonfly: c.want, merged.String(): c.want, numberedLog(c.log, "1.000000"): "012345678"[:strings.Count(dragonfly, "\n")]} {
 			r, err := NewReader(bufio.NewReader(strings.NewReader(log)), Options{HeadBytes: 1000, MaxLineBytes: 1000})
 			if err != nil {
 				t.Fatal(err)
@@ -49,6 +56,24 @@ func TestGather(t *testing.T) {
 			if got != want {
 				t.Errorf("%s: the order is %s, want %s of\n%s", name, got, want, log)
 			}
+		}
+	}
+}
+
+func TestOnlyAnAbortedTransactionGetsAnEXEC(t *testing.T) {
+	for name, c := range map[string]struct{ early, late, want string }{
+		"aborted":       {"a WATCH k; a MULTI; a GET k", "a GET k", "WATCH MULTI EXEC GET GET"},
+		"a slow client": {"a WATCH k; a MULTI", "a GET k; a EXEC", "WATCH MULTI GET EXEC"},
+		"a slow server": {"a MULTI; a GET k", "a GET k; a EXEC", "MULTI GET GET EXEC"},
+	} {
+		log := numberedLog(c.early, "1.1000006") + numberedLog(c.late, "5.1000006")
+		gathered, _ := io.ReadAll(Gather(bufio.NewReader(strings.NewReader(log)), StampsFrom(true)))
+		var names []string
+		for line := range strings.Lines(string(gathered)) {
+			names = append(names, strings.Split(line, `"`)[1])
+		}
+		if got := strings.Join(names, " "); got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }
@@ -69,9 +94,13 @@ func FuzzGatherKeepsEachLine(f *testing.F) {
 	for _, c := range gatherCases {
 		f.Add(numberedLog(c.log, "1.1000006") + "bad\n" + numberedLog(c.log, "1.1000006") + "cut")
 	}
+	linesOf := func(log string) []string {
+		mayBeAdded := func(line string) bool { return strings.HasSuffix(line, "] \"EXEC\"\n") }
+		return slices.DeleteFunc(slices.Sorted(strings.Lines(log)), mayBeAdded)
+	}
 	f.Fuzz(func(t *testing.T, log string) {
 		got, err := io.ReadAll(Gather(bufio.NewReader(iotest.HalfReader(strings.NewReader(log))), StampsFrom(true)))
-		if err != nil || !slices.Equal(slices.Sorted(strings.Lines(string(got))), slices.Sorted(strings.Lines(log))) {
+		if err != nil || len(got) < len(log) || !slices.Equal(linesOf(string(got)), linesOf(log)) {
 			t.Errorf("got %q, %v", got, err)
 		}
 	})
