@@ -1,6 +1,8 @@
 package record
 
 import (
+	"strings"
+
 	"slotbench/internal/load/tap"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/serverinfo"
@@ -18,8 +20,11 @@ func clientsCost(l *tap.Log, dump *snapshot) traffic.Cost {
 		own.SocketReads += acks
 		own.BytesIn += acks * int64(len(ack))
 	}
+	// Hits and misses need no exact reading, since our own commands look up no key. So Dragonfly's
+	// count too, although another connection has read them just after the log.
+	covers := func(field string) bool { return l.Exact || (l.Cut == nil && strings.HasPrefix(field, "keyspace_")) }
 	grown := func(field string, own int64) int64 {
-		if !l.Exact || before[field] == "" || after[field] == "" {
+		if !covers(field) || before[field] == "" || after[field] == "" {
 			return -1
 		}
 		return max(-1, after.Int(field)-before.Int(field)-own) // negative after CONFIG RESETSTAT

@@ -97,6 +97,20 @@ func TestFirstInfoIsKeptAlone(t *testing.T) {
 	}
 }
 
+func TestHitsNeedNoExactReading(t *testing.T) {
+	l := &tap.Log{
+		Before: "keyspace_hits:10\r\nkeyspace_misses:5\r\ntotal_commands_processed:20\r\n",
+		After:  "keyspace_hits:40\r\nkeyspace_misses:25\r\ntotal_commands_processed:99\r\n",
+	}
+	if c := clientsCost(l, nil); c.Hits != 30 || c.Misses != 20 || c.Commands != -1 {
+		t.Errorf("got %+v, want only 30 hits and 20 misses", c)
+	}
+	l.Cut = context.Canceled
+	if c := clientsCost(l, nil); c.Hits != -1 || c.Misses != -1 {
+		t.Errorf("got %+v, although the counters cover more than the log", c)
+	}
+}
+
 // A client writes without a pause. Each of its keys must be in either the snapshot or the log.
 func TestNoWriteIsMissedOrDoubled(t *testing.T) {
 	for _, diskless := range []string{"yes", "no"} {
