@@ -3,6 +3,7 @@ package workloads
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -239,12 +240,39 @@ func (w *Workload) compileWords(p *program, r *requestProgram, words []lineWord)
 			w.reach.addLineKey(w.spec.Prefix, words[i], &keys.keyName, keyspec.Find(args))
 			w.written.add(w.spec.Prefix, words[i], p, r.keyDraw)
 		}
-		steps = append(steps, w.stepOfWord(keys, words[i], isKey))
+		word := words[i]
+		if !isKey && isIndexPrefix(args, i) {
+			word = w.prefixed(word)
+		}
+		steps = append(steps, w.stepOfWord(keys, word, isKey))
 	}
 	c := newCall(string(args[0]), steps...)
 	c.words = words
 	c.keys = len(positions)
 	return c
+}
+
+// isIndexPrefix reports whether an argument is the beginning of the keys that FT.CREATE indexes.
+func isIndexPrefix(args [][]byte, arg int) bool {
+	is := func(at int, word string) bool { return strings.EqualFold(string(args[at]), word) }
+	if !is(0, "FT.CREATE") {
+		return false
+	}
+	const firstOption = 2 // after the name of the index
+	for at := firstOption; at+1 < arg && !is(at, "SCHEMA"); at++ {
+		if count, err := strconv.Atoi(string(args[at+1])); err == nil && is(at, "PREFIX") {
+			return arg <= at+1+count
+		}
+	}
+	return false
+}
+
+// prefixed returns a word after the prefix of the run's keys.
+func (w *Workload) prefixed(word lineWord) lineWord {
+	if w.spec.Prefix == "" {
+		return word
+	}
+	return append(lineWord{{word: w.spec.Prefix}}, word...)
 }
 
 // stepOfWord returns the step that writes an argument of a line. A key gets the prefix.
@@ -274,8 +302,8 @@ func (w *Workload) stepOfWord(keys *keyspace, word lineWord, isKey bool) step {
 			}
 		}
 	}
-	if isKey && w.spec.Prefix != "" {
-		word = append(lineWord{{word: w.spec.Prefix}}, word...)
+	if isKey {
+		word = w.prefixed(word)
 	}
 	return step{kind: argWord, parts: word, isKey: isKey}
 }

@@ -68,6 +68,10 @@ func TestLineSends(t *testing.T) {
 		`PUBLISH news {seq}:{unique}`:                    `PUBLISH p:news 1:0-1`,
 		`SCAN 0 MATCH a*`:                                `SCAN 0 MATCH a\*`,
 		`SET "" "\x00"`:                                  "SET p: \x00",
+
+		`FT.CREATE i ON HASH prefix 2 a: b: SCHEMA f TEXT`: `FT.CREATE i ON HASH prefix 2 p:a: p:b: SCHEMA f TEXT`,
+		`FT.CREATE prefix PREFIX 1 schema SCHEMA f TEXT`:   `FT.CREATE prefix PREFIX 1 p:schema SCHEMA f TEXT`,
+		`FT.CREATE i SCHEMA prefix 1 TEXT`:                 `FT.CREATE i SCHEMA prefix 1 TEXT`,
 	} {
 		quoted, _ := json.Marshal(line)
 		w := compileLines(t, fmt.Sprintf("keys: 3\nvalue_size: '5'\ncontent: text\ncommands: {send: [{command: %s}]}", quoted), Options{Prefix: "p:"})
