@@ -42,8 +42,9 @@ const (
 	// EventFound records keys that a run with other filters or another path had written, and that
 	// this run has found unchanged. They count as copied by both runs.
 	EventFound LogEvent = "found"
-	// EventLacked records copied keys that a backup lacked, and that Skip has left on the
-	// target. EventWrite and EventFound end that state. A reader may ignore it.
+	// EventLacked records copied keys that a backup lacked which only its keys have matched to the
+	// log. They may be another server's, so they stay on the target until the user says otherwise.
+	// EventWrite and EventFound end that state.
 	EventLacked LogEvent = "lacked"
 	// EventUnwritten records keys whose new value the target has refused. They keep
 	// a value that a copy wrote earlier.

@@ -43,6 +43,7 @@ that dies cannot leave it paused.
     except for a plain overwrite without a snapshot.
   - Only the same source updates what a log lists (findlog.go), and only a run with the
     same filters deletes it (resume.go). An older save changes none of it without Replace.
+    A guess deletes no key. permissionsOf decides all of that for a run.
   - Keys are deleted in one place, copying.erase, and overwritten only as copying.judge
     says. Both count them.
   - An older value never overwrites a newer one: a round begins only when the previous
@@ -86,6 +87,7 @@ What the copy has written:
 	journal.go     writes the log; copylog.go: its format; resume.go: reads it
 	findlog.go     finds the log of a source; otherlogs.go: deals with those of others
 	preview.go     reads a backup first, to recognise it by its keys or to refuse an older one
+	permissions.go decides whether a run may add, update and delete
 	copiedkeys.go  the keys in the log; history.go: their values
 	authorship.go  finds keys that others have written since
 	snapshot.go    saves replaced and deleted values; undo.go: checks them before a rollback

@@ -14,7 +14,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -39,6 +38,14 @@ func (l *LogLine) continues(earlier *LogLine) bool {
 	return r.Proof != backups.NoProof && !r.Older
 }
 
+// hasPath reports whether the source of a run is a backup that has not come through a pipe.
+func (l *LogLine) hasPath() bool {
+	if l.Backup == nil {
+		return false
+	}
+	return slices.ContainsFunc(l.Backup.Saves, func(s backups.SaveFacts) bool { return s.Path != "" })
+}
+
 // sourceName returns the source in the first line of a run, for a message.
 func (l *LogLine) sourceName() string {
 	if l.Backup != nil {
@@ -53,6 +60,8 @@ type foundLog struct {
 	begin    *LogLine   // of its latest run
 	runs     []*LogLine // the first line of each
 	modified time.Time
+	// guessedBy holds the values of the backup whose keys alone have chosen this log. It is nil otherwise.
+	guessedBy map[uint64]version
 }
 
 // findLogs returns the logs of copies to a target in a folder. It finds them even
@@ -69,7 +78,7 @@ func findLogs(folder string, target []string) (found []foundLog) {
 			continue // a file that cannot be read is not the log of this copy
 		}
 		if info, err := os.Stat(path); err == nil {
-			found = append(found, foundLog{path, runs[len(runs)-1], runs, info.ModTime()})
+			found = append(found, foundLog{path: path, begin: runs[len(runs)-1], runs: runs, modified: info.ModTime()})
 		}
 	}
 	return found
@@ -136,40 +145,71 @@ func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err 
 			c.tell("the log of earlier copies between these servers is " + c.Log)
 		}
 	}
-	fillsIn := c.OnConflict == Skip && !named
-	hasPath := c.Backup != nil && c.Backup.SharesPath(c.Backup)
-	r := &resumeState{owned: c.owned, now: *now, byPath: fillsIn && hasPath}
+	r, err := c.beginRun(ctx, from, now, chosen, runFacts{
+		namesLog:      named,
+		assumeDeleted: slices.Contains(c.Assume, AssumeDeleted),
+		onConflict:    c.OnConflict,
+	})
+	if err != nil {
+		return nil, err
+	}
+	c.others = newOtherLogs(now, logs, c.Log)
+	if c.match == declared || (!named && c.Backup != nil) {
+		c.others.lendTo(c.owned)
+	}
+	return r, nil
+}
+
+// beginRun reads the log, completes the facts from it, and sets the permissions of the run.
+// Unless the run is refused, it then writes its first line.
+func (c *copying) beginRun(ctx context.Context, from Source, now *LogLine, chosen foundLog, f runFacts) (_ *resumeState, err error) {
+	r := &resumeState{owned: c.owned, now: *now, byPath: f.fillsIn() && now.hasPath()}
 	if c.journal, err = openJournal(c.Log, now.Target, r, c.DryRun); err != nil {
 		return nil, err
 	}
-	if r.begin != nil {
-		now.Named = r.begin.Named
-		c.oldLog = r.begin.Schema == 1
-		c.declared = !now.continues(r.begin) && !reflect.DeepEqual(r.begin, chosen.begin)
+	last := r.begin
+	if last != nil {
+		now.Named = last.Named
+		c.oldLog = last.Schema == 1
+		f.match = chosen.matchOf(now, last)
+		f.older = f.match == declared && now.relationTo(last).Older
+		f.moved = r.hasMoved(now)
 	}
+	c.match = f.match
+	c.may = permissionsOf(f)
 	switch {
-	case !c.declared:
-	case !named: // another copy has just taken the name
-		return nil, errOtherCopy(c.Log, r.begin)
-	case now.relationTo(r.begin).Older && c.OnConflict != Replace:
-		if err := c.refuseOlder(ctx, from, r.begin, c.Log); err != nil {
+	case f.match == proved:
+	case f.match == guessed:
+		if err := c.logLacked(chosen.guessedBy); err != nil {
 			return nil, err
 		}
-		c.warn(olderSave.Newf("this save is older than the one that was copied from %s, so it only adds missing keys", r.begin.sourceName()))
-		c.onlyAdds = true
-		now.Source, now.Backup = r.begin.Source, r.begin.Backup // the next run is compared with the newest save too
+	case !f.namesLog: // another copy has just taken the name
+		return nil, errOtherCopy(c.Log, last)
+	case !c.may.update:
+		if err := c.refuseOlder(ctx, from, c.may, last, c.Log); err != nil {
+			return nil, err
+		}
+		c.warn(olderSave.Newf("this save is older than the one that was copied from %s, so it only adds missing keys", last.sourceName()))
+		now.Source, now.Backup = last.Source, last.Backup // the next run is compared with the newest save too
 	default:
 		c.warn(sourceDeclared.Newf("--log declares that this source continues the copy from %s, although nothing else shows that: "+
-			"the keys that were copied from there are updated, or deleted if it lacks them", r.begin.sourceName()))
+			"the keys that were copied from there are updated, or deleted if it lacks them", last.sourceName()))
 	}
 	r.start(now)
 	c.relation = r.relation
-	c.restores = r.moved && fillsIn
-	c.others = newOtherLogs(now, logs, c.Log)
-	if c.declared || (!named && c.Backup != nil) {
-		c.others.lendTo(c.owned)
-	}
 	return r, c.journal.write(now)
+}
+
+// matchOf returns why a run continues the log. last is its latest run now that it is locked:
+// a guess no longer holds if another source has been copied since the log was chosen.
+func (l *foundLog) matchOf(now, last *LogLine) match {
+	switch {
+	case now.continues(last):
+		return proved
+	case l.guessedBy != nil && last.relationTo(l.begin).Proof == backups.SameContent:
+		return guessed
+	}
+	return declared
 }
 
 // warnOfOldLog warns if keys are updated or deleted on the word of a log that cannot tell sources apart.

@@ -170,12 +170,10 @@ type copying struct {
 	count   *Progress
 	journal *journal
 	others  *otherLogs // nil without a log
-	// relation is what the source is to the one before it in the log. declared is
-	// set if only Options.Log says that they are the same.
+	// relation is what the source is to the one before it in the log.
 	relation backups.Relation
-	declared bool
-	onlyAdds bool    // the source is older than the save in the log, so the keys on the target keep their values
-	restores bool    // the run fills in missing keys from a backup at another path, and so deletes none
+	match    match
+	may      permissions
 	oldLog   bool    // the log's last run has schema 1
 	snapshot *keeper // nil if no values are saved
 	begun    time.Time
@@ -198,6 +196,7 @@ type copying struct {
 	unproved       tally                   // see facts
 	theirs         tally                   // keys that were not deleted, because others have written them
 	filtered       tally                   // keys that were not deleted, because they were copied with other filters
+	spared         tally                   // keys that were not deleted, because only a guessed backup has shown them to be gone
 	wouldBeGone    map[string]bool         // keys that a dry run would have deleted
 	conflicted     sync.Once               // a dry run warns of its first conflict
 	repeats        repeats
@@ -245,6 +244,7 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	c := &copying{Options: o, wanted: o.Slots, begun: time.Now(), count: cmp.Or(o.Progress, new(Progress)), owned: newOwned(),
 		refused: map[string]Refusal{}, runs: map[string]bool{}, stale: allSlots, relative: new(atomic.Bool),
 		wouldBeGone: map[string]bool{}}
+	c.may = permissionsOf(runFacts{}) // until a log tells of earlier runs
 	if o.Follow {
 		c.owned.sent = &history{versions: map[uint64][]version{}}
 	}

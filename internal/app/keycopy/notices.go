@@ -13,6 +13,7 @@ var (
 	othersKeysKept    = notice.Define("copy_others_keys_kept", notice.Warning)
 	filteredKeysKept  = notice.Define("copy_filtered_keys_kept", notice.Warning)
 	restoredKeysKept  = notice.Define("copy_restored_keys_kept", notice.Warning)
+	lackedKeysKept    = notice.Define("copy_lacked_keys_kept", notice.Warning)
 	olderSave         = notice.Define("copy_older_save", notice.Warning)
 	keysOfOtherSource = notice.Define("copy_keys_of_other_source", notice.Warning)
 	sourceDeclared    = notice.Define("copy_source_declared", notice.Warning)

@@ -48,7 +48,7 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	}
 	read := slots.except(c.stale)
 	if c.from != nil || c.lost.keys == 0 { // a log with the keys of two servers' backups stays in doubt as a whole
-		c.source.resolve(read.except(c.owned.leftSlots(borrowed | givenUp)))
+		c.source.resolve(read.except(c.owned.leftSlots(borrowed | givenUp | c.sparingTie())))
 	}
 	c.target.resolve(read.except(c.owned.leftSlots(borrowed)).except(doubted))
 	return c.logLineages()

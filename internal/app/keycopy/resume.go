@@ -47,11 +47,8 @@ func (r *resumeState) start(l *LogLine) {
 	if r.begin != nil {
 		if relation := l.relationTo(r.begin); relation.Proof != backups.SameContent {
 			r.relation = relation
-			r.moved = false
 		}
-		if l.Backup != nil && r.begin.Backup != nil && !l.Backup.SharesPath(r.begin.Backup) {
-			r.moved = true
-		}
+		r.moved = r.hasMoved(l)
 		// Version 1 has no filters. Its keys count as copied with those of the next run.
 		if r.begin.Schema == 1 && r.ties&otherFilters != 0 {
 			for at := range r.owned.earlier {
@@ -63,6 +60,15 @@ func (r *resumeState) start(l *LogLine) {
 	r.begin = l
 	r.pending = map[int64][]LogKey{}
 	r.twice = map[uint64]bool{}
+}
+
+// hasMoved returns the value of r.moved for a run that follows the latest one.
+func (r *resumeState) hasMoved(l *LogLine) bool {
+	if l.Backup == nil || r.begin.Backup == nil {
+		return false
+	}
+	repeats := l.relationTo(r.begin).Proof == backups.SameContent
+	return !l.Backup.SharesPath(r.begin.Backup) || (repeats && r.moved)
 }
 
 // lineages returns what the log knows about the data of both sides.

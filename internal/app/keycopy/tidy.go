@@ -99,10 +99,11 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 		c.warn(typeDeletesNone.New("with --type, keys that were copied before stay on the target, even if the source no longer has them"))
 	}
 	skipsTypes := c.Kinds != nil && !c.Follow
-	if _, left := c.owned.counts(); left == 0 || skipsTypes || c.onlyAdds {
+	if _, left := c.owned.counts(); left == 0 || skipsTypes || !c.may.update {
 		return nil
 	}
 	defer c.warnOfKept()
+	defer c.warnOfSpared()
 	gone, goneBySlot, err := c.findGone(ctx, from)
 	if err != nil || len(gone) == 0 {
 		return err
@@ -111,7 +112,7 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 		return err
 	}
 	_, isRunning := from.(running)
-	if (!isRunning || c.declared) && seemsForeign(c.relation.Proof, int(c.owned.common.Load()), len(gone)) {
+	if (!isRunning || c.match == declared) && seemsForeign(c.relation.Proof, int(c.owned.common.Load()), len(gone)) {
 		c.source.Suspect = allSlots
 	}
 	lacking := len(gone)
@@ -156,7 +157,8 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 
 // findGone returns the hashes of the copied keys that the target has and the
 // source lacks, and their number in each slot. It disowns keys that both lack.
-// A restored key, which must stay, maps to false and counts in no slot.
+// A restored key, which must stay, maps to false and counts in no slot. Keys that
+// stay after a guess are no sign of a loss, so it only counts them in c.spared.
 func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bool, bySlot *perSlot, err error) {
 	holds, done, err := from.holds(ctx)
 	if err != nil {
@@ -191,22 +193,44 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 		if present, _, err = c.withoutOthers(ctx, present); err != nil {
 			return err
 		}
-		var left []LogKey
 		for _, name := range present {
-			mirrored := !c.restores && !c.owned.hasTie(name, otherPath)
+			if c.owned.hasTie(name, c.sparingTie()) {
+				c.spared.add(name)
+				continue
+			}
+			mirrored := c.may.delete && !c.owned.hasTie(name, otherPath)
 			gone[c.owned.hash(name)] = mirrored
 			if mirrored {
 				bySlot[slot.Of(name)]++
-			} else if !c.owned.hasTie(name, lacked) {
-				left = append(left, LogKey{Name: name})
 			}
-		}
-		if err := c.journal.record(EventLacked, "", left...); err != nil {
-			return err
 		}
 		return c.forgetKeys(slices.DeleteFunc(absent, func(name []byte) bool { return c.owned.hasTie(name, otherFilters) }))
 	})
 	return gone, bySlot, err
+}
+
+// sparingTie returns the tie of the keys that stay because of a guess, or 0 if the run may delete them.
+func (c *copying) sparingTie() tie {
+	if c.may.deleteLacked {
+		return 0
+	}
+	return lacked
+}
+
+// warnOfSpared tells the user about the keys that stay because of a guess. The hint is
+// not just --log, with which the keys of many nights would look like a loss of data.
+func (c *copying) warnOfSpared() {
+	if c.spared.keys == 0 {
+		return
+	}
+	flags := "--assume " + AssumeDeleted
+	if c.OnConflict == Skip { // or it would pass for a restore
+		flags = "--log " + shell.Word(c.Log) + " " + flags
+	}
+	c.warn(lackedKeysKept.Newf("copied keys that this backup lacks stay on the target (%d), such as %.200q, because "+
+		"they may be another server's. If all backups are of one server, pass %s to delete them",
+		c.spared.keys, c.spared.example, flags))
+	c.spared = tally{}
 }
 
 // split divides names by their replies to EXISTS.
@@ -267,7 +291,7 @@ func (c *copying) forgetKeys(names [][]byte) error {
 // older data has again. It deletes those with a value that the copy wrote. The
 // others may be a client's: it returns their names, unless the user keeps such keys.
 func (c *copying) deleteReappeared(ctx context.Context) (others [][]byte, err error) {
-	if c.target.Suspect.isEmpty() || !c.owned.hasDeleted() || c.onlyAdds || c.restores {
+	if c.target.Suspect.isEmpty() || !c.owned.hasDeleted() || !c.may.delete {
 		return nil, nil
 	}
 	sent := map[string][]version{}

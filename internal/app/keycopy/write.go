@@ -258,7 +258,7 @@ func (w *writer) decide(b *batch, conflict *error) error {
 // reports whether the target has the key.
 func (c *copying) judge(i *item, there bool) (action, error) {
 	there = there && !c.wouldBeGone[string(i.key)]
-	if c.onlyAdds && there && c.owned.isLeft(i.key) {
+	if !c.may.update && there && c.owned.isLeft(i.key) {
 		c.count.Kept.Add(1)
 		return unchanged, nil // keep would take the key out of the log
 	}

@@ -1,7 +1,6 @@
 package sides
 
 import (
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,7 +10,10 @@ import (
 	"slotbench/internal/app/keycopy"
 )
 
-var skip = keycopy.Options{OnConflict: keycopy.Skip}
+var (
+	skip          = keycopy.Options{OnConflict: keycopy.Skip}
+	assumeDeleted = keycopy.Options{Assume: []string{keycopy.AssumeDeleted}}
+)
 
 // logSizes returns the length of each log in the current folder.
 func logSizes(t *testing.T) map[string]int64 {
@@ -62,10 +64,10 @@ func TestRestoringFromTwoBackups(t *testing.T) {
 // TestRestoredKeysOutlastALaterSave deletes k3, which both paths had, and the key that only Tuesday's had.
 func TestRestoredKeysOutlastALaterSave(t *testing.T) {
 	target := emptyTarget(t)
-	target.mustCopy(t, writeDump(t, "mon/dump.rdb", numbered("k", 4, "monday", "v"), 0, ""), skip)
-	target.mustCopy(t, writeDump(t, "tue/dump.rdb", numbered("k", 4, "tuesday", "v"), 1, ""), skip)
+	target.mustCopy(t, writeDump(t, "2023-11-01/dump.rdb", numbered("k", 4, "monday", "v"), 0, ""), skip)
+	target.mustCopy(t, writeDump(t, "2023-11-02/dump.rdb", numbered("k", 4, "tuesday", "v"), 1, ""), skip)
 	for day := 2; day < 4; day++ {
-		r := target.mustCopy(t, writeDump(t, "tue/dump.rdb", numbered("k", 3), day, ""), skip)
+		r := target.mustCopy(t, writeDump(t, "2023-11-02/dump.rdb", numbered("k", 3), day, ""), skip)
 		wantWarning(t, r, "stay on the target (1)")
 		target.want(t, numbered("k", 3, "monday", "v"))
 	}
@@ -76,6 +78,9 @@ func TestStaleSaveInARotation(t *testing.T) {
 	for _, log := range []string{"", "nightly.jsonl"} {
 		target := emptyTarget(t)
 		nightly := keycopy.Options{Log: log}
+		if log == "" {
+			nightly = assumeDeleted
+		}
 		monday := writeDump(t, "mon/dump.rdb", numbered("k", 6, "counter", "1", "old", "v"), 0, "")
 		target.mustCopy(t, monday, nightly)
 		target.mustCopy(t, writeDump(t, "sun/dump.rdb", numbered("k", 7, "counter", "2"), 6, ""), nightly)
@@ -142,21 +147,21 @@ func TestKeysIdentifyALaterSave(t *testing.T) {
 				t.Errorf("the error is %v", err)
 			}
 			if c.updates {
-				want = later
+				maps.Copy(want, later)
 			}
 			target.want(t, want)
 		})
 	}
 }
 
-// TestPipeAfterARestore has two logs whose keys the save has. With skip, a pipe deletes nothing.
+// TestPipeAfterARestore has two logs whose keys the save has. With skip, a pipe only adds.
 func TestPipeAfterARestore(t *testing.T) {
 	target := emptyTarget(t)
 	night := func(day int, keys keyspace) { target.mustCopy(t, piped(t, writeDump(t, "file", keys, day, "")), skip) }
 	night(1, numbered("k", 6))
 	night(0, numbered("k", 6, "lost", "v"))
 	night(2, numbered("k", 5, "lost", "v", "k0", "changed"))
-	target.want(t, numbered("k", 6, "lost", "v", "k0", "changed"))
+	target.want(t, numbered("k", 6, "lost", "v"))
 }
 
 func TestManyServersThroughPipes(t *testing.T) {
@@ -166,7 +171,7 @@ func TestManyServersThroughPipes(t *testing.T) {
 		for _, server := range []string{"a", "b", "c", "d", "e"} {
 			keys := numbered(server, 4-day)
 			maps.Copy(want, keys)
-			target.mustCopy(t, piped(t, writeDump(t, server, keys, day, "")), keycopy.Options{})
+			target.mustCopy(t, piped(t, writeDump(t, server, keys, day, "")), assumeDeleted)
 		}
 		target.want(t, want)
 	}
@@ -187,37 +192,4 @@ func TestWarningOfSharedKeys(t *testing.T) {
 	if !maps.Equal(whenTold, first) {
 		t.Errorf("at the warning the target has %v, want %v", whenTold, first)
 	}
-}
-
-// TestNightlyPipeWithSkip replaces a third of the keys each night, and the old ones stay on the target.
-func TestNightlyPipeWithSkip(t *testing.T) {
-	target := emptyTarget(t)
-	want := keyspace{}
-	for day := range 12 {
-		keys := numbered("k", 5, "counter", fmt.Sprint(day))
-		maps.Copy(keys, numbered(fmt.Sprintf("day%d:", day), 3))
-		maps.Copy(want, keys)
-		target.mustCopy(t, piped(t, writeDump(t, "file", keys, day, "")), skip)
-	}
-	target.want(t, want)
-	if _, err := target.copyFrom(t, piped(t, writeDump(t, "file", numbered("k", 5), 12, "")), keycopy.Options{}); err == nil {
-		t.Error("a copy that may delete has continued the log with a few of its keys")
-	}
-	target.want(t, want)
-}
-
-func TestPipeWithSkipAfterKeysHaveExpired(t *testing.T) {
-	target := emptyTarget(t)
-	r := target.mustCopy(t, piped(t, writeDump(t, "file", numbered("k", 2, "counter", "1"), 0, "")), skip)
-	log, err := os.ReadFile(r.Log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	expired := keycopy.LogLine{Event: keycopy.EventWrite, Keys: []keycopy.LogKey{{Name: []byte("session"), Sum: 1, ExpireMillis: 1}}}
-	if err := os.WriteFile(r.Log, expired.Append(log), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	later := numbered("k", 2, "counter", "2")
-	target.mustCopy(t, piped(t, writeDump(t, "file", later, 1, "")), skip)
-	target.want(t, later)
 }

@@ -126,7 +126,7 @@ type drawnSource struct {
 	path      string // of its last copy
 	moved     bool   // that save has come from another path than the one before
 	copiedDay int    // of the save that its log stands for
-	wentBack  bool   // an older save has got a log of its own
+	wentBack  bool   // an older or unrecognised save has got a log of its own
 }
 
 // evolve adds a day. No value is that of another source.
@@ -306,8 +306,9 @@ func (c *drawnCopy) onlyAdds() bool {
 func (c *drawnCopy) advance(path string) {
 	s := c.source
 	s.moved = (s.path != "" && path != s.path) || (s.moved && c.day == s.copiedDay)
+	unrecognised := s.stable > 0 && s.moved && c.options.OnConflict == keycopy.Skip
 	s.path = path
-	s.wentBack = s.wentBack || (c.older && s.log == "")
+	s.wentBack = s.wentBack || unrecognised || (c.older && s.log == "")
 	if !c.onlyAdds() {
 		s.copiedDay = c.day
 	}
@@ -370,6 +371,9 @@ func (m *model) checkProgress(c *drawnCopy, before, after keyspace, failure erro
 		if after[key] != value && !mayDiffer {
 			m.t.Errorf("%s is %q after a complete copy, want %q", key, after[key], value)
 		}
+	}
+	if c.source.stable > 0 { // a guess deletes no key
+		return
 	}
 	for key := range after {
 		if m.deletes(c, key) && !c.source.wentBack && (!c.restores() || m.written[key].paths[c.source.path]) {
