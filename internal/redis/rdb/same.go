@@ -8,7 +8,8 @@ import (
 
 // Same reports whether two DUMP payloads hold the same value. It works for
 // payloads from different servers, which may use different encodings and order
-// set members differently. It ignores the active times of stream consumers.
+// set members differently. It ignores the active times of stream consumers, and
+// the counters that a stream from before Redis 7 lacks.
 func Same(a, b []byte) bool { return SameAt(a, b, 0) }
 
 // SameAt is like Same, but ignores the fields and members that have expired at a
@@ -38,10 +39,15 @@ func SameButRead(a, b []byte) bool {
 }
 
 func sameDigest(a, b []byte, empty digest) bool {
+	// A newer server makes up the counters when it loads such a stream.
+	empty.uncounted = isUncountedStream(a) || isUncountedStream(b)
 	sumA, okA := digestOf(a, empty)
 	sumB, okB := digestOf(b, empty)
 	return okA && okB && sumA == sumB
 }
+
+// isUncountedStream reports whether a payload holds a stream as Redis 5 and 6 write it.
+func isUncountedStream(payload []byte) bool { return Type(payload[0]) == typeStream }
 
 // digestSeed is the seed of all digests in this process.
 var digestSeed = maphash.MakeSeed()
@@ -53,6 +59,7 @@ type digest struct {
 	sum        uint64
 	elements   uint64
 	ignoreRead bool   // ignore the groups' entries-read counters
+	uncounted  bool   // ignore all that Redis 7 has added to streams
 	field      uint64 // hash of the last field or member, to which the next text or score belongs
 	before     uint64 // sum before the last field or member
 	nowMillis  int64  // elements that expire until then do not count
@@ -64,7 +71,7 @@ func digestOf(payload []byte, d digest) (sum uint64, ok bool) {
 	d.kind = KindOf(payload)
 	if d.kind == Stream {
 		payload = Older(payload)
-		if Type(payload[0]) != TypeStream2 {
+		if Type(payload[0]) != TypeStream2 && !isUncountedStream(payload) {
 			return 0, false
 		}
 	}
@@ -124,6 +131,9 @@ func addPart[T comparable](d *digest, part T) {
 // The following methods implement StreamVisitor.
 
 func (d *digest) Head(h StreamHead) {
+	if d.uncounted {
+		h = StreamHead{Length: h.Length, Last: h.Last}
+	}
 	if h.Length == 0 {
 		h.First = StreamID{} // Dragonfly's RESTORE sets the largest ID
 	}
@@ -141,7 +151,7 @@ func (d *digest) Node(first StreamID, entries []byte) {
 func (d *digest) Group(g StreamGroup) {
 	d.Text(g.Name)
 	addPart(d, g.Last)
-	if !d.ignoreRead {
+	if !d.ignoreRead && !d.uncounted {
 		addPart(d, g.Read)
 	}
 }

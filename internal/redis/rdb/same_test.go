@@ -58,3 +58,45 @@ func FuzzSame(f *testing.F) {
 		}
 	})
 }
+
+func TestSameStreamOfRedis6(t *testing.T) {
+	// stream has one node and one group. counter is the value of all that Redis 7 has added.
+	stream := func(layout Type, entries string, delivered, counter int) []byte {
+		d := BeginDump(nil, layout)
+		counts := func(all ...int) {
+			for _, n := range all {
+				d.Count(n)
+			}
+		}
+		counts(1)
+		d.Text(make([]byte, streamIDBytes))
+		d.Text([]byte(entries))
+		counts(3, 3, 0) // the length and the last id
+		if layout == TypeStream2 {
+			counts(counter, 0, counter, 0, counter)
+		}
+		counts(1)
+		d.Text([]byte("workers"))
+		counts(delivered, 0)
+		if layout == TypeStream2 {
+			counts(counter)
+		}
+		counts(0, 0) // pending entries and consumers
+		return d.End()
+	}
+	old := stream(typeStream, "abc", 2, 0)
+	loaded := stream(TypeStream2, "abc", 2, 1)
+	for name, c := range map[string]struct {
+		a, b []byte
+		same bool
+	}{
+		"loaded by Redis 7":         {old, loaded, true},
+		"other entries":             {old, stream(TypeStream2, "abd", 2, 1), false},
+		"the group has read on":     {old, stream(TypeStream2, "abc", 3, 1), false},
+		"other counters in Redis 7": {loaded, stream(TypeStream2, "abc", 2, 2), false},
+	} {
+		if Same(c.a, c.b) != c.same || Same(c.b, c.a) != c.same || SameButRead(c.a, c.b) {
+			t.Errorf("%s: want the same: %t", name, c.same)
+		}
+	}
+}
