@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"regexp"
 	"strings"
@@ -67,12 +68,15 @@ func TestTheExampleForCI(t *testing.T) {
 func TestAFailedGateHidesNothing(t *testing.T) {
 	left := errors.New("the cluster was not given back")
 	failure := gate.Failure{ExitCode: exitGate}
+	closedStdout := &os.PathError{Op: "write", Path: os.Stdout.Name(), Err: syscall.EPIPE}
 	for _, c := range []struct {
 		err  error
 		want string
 	}{
 		{errors.Join(left, failure), left.Error()},
-		{errors.Join(errors.Join(left, errReported), syscall.EPIPE), left.Error()},
+		{errors.Join(errors.Join(left, errReported), closedStdout), left.Error()},
+		{&net.OpError{Op: "write", Err: syscall.EPIPE}, "write: broken pipe"},
+		{&os.PathError{Op: "write", Path: "fifo", Err: syscall.EPIPE}, "write fifo: broken pipe"},
 		{fmt.Errorf("run 1 of 5: %w", left), "run 1 of 5: " + left.Error()},
 		{errors.Join(failure, errReported), ""},
 		{failure, ""},

@@ -122,15 +122,22 @@ func isUsageError(err error) bool {
 
 // unreported returns the part of an error that has not been printed yet. It
 // leaves out failures that a report has already shown, and errors caused by a
-// closed output pipe.
+// closed stdout.
 func unreported(err error) error {
 	if all, ok := err.(interface{ Unwrap() []error }); ok && err.Error() == errors.Join(all.Unwrap()...).Error() {
 		return errors.Join(lists.Map(all.Unwrap(), unreported)...)
 	}
-	if errors.As(err, new(gate.Failure)) || errors.Is(err, errReported) || errors.Is(err, syscall.EPIPE) {
+	if errors.As(err, new(gate.Failure)) || errors.Is(err, errReported) || isClosedStdout(err) {
 		return nil
 	}
 	return err
+}
+
+// isClosedStdout reports whether the reader of our output has left, as head does. A
+// connection or another pipe that breaks gives EPIPE too, and the user must hear of that.
+func isClosedStdout(err error) bool {
+	failed, ofFile := errors.AsType[*os.PathError](err)
+	return ofFile && failed.Path == os.Stdout.Name() && errors.Is(failed, syscall.EPIPE)
 }
 
 // program holds the output streams and the state that all commands share.

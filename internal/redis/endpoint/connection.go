@@ -43,10 +43,11 @@ func (u URL) Connection(config *tls.Config) Connection {
 
 // Dial opens a connection without a client library. The caller sends Greeting next.
 func (c Connection) Dial(ctx context.Context, dialer *net.Dialer, addr string) (net.Conn, error) {
+	dial := dialer.DialContext
 	if c.TLS != nil {
-		return ResetIfUnanswered((&tls.Dialer{NetDialer: dialer, Config: c.TLSFor(addr)}).DialContext(ctx, Network(addr), addr))
+		dial = (&tls.Dialer{NetDialer: dialer, Config: c.TLSFor(addr)}).DialContext
 	}
-	return ResetIfUnanswered(dialer.DialContext(ctx, Network(addr), addr))
+	return reportingRefusal(ResetIfUnanswered(dial(ctx, Network(addr), addr)))
 }
 
 // Current returns the options with the password that is valid now, and that stays fixed.
