@@ -104,7 +104,12 @@ func (o Options) spec(port int, memoryBytes uint64) launch.Spec {
 	case !o.isStandalone():
 		args = append(args, "--cluster_mode=yes", "--cluster_node_id=node-"+strconv.Itoa(port))
 	}
-	return launch.Spec{Path: binary, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
+	args = append(args, o.Args...)
+	if slices.ContainsFunc(o.Args, func(arg string) bool { return strings.HasPrefix(arg, "--flagfile") }) {
+		// The file may name the folder and the address of the user's own server. The last value counts.
+		args = append(args, "--dir="+launch.OwnFolder, "--bind="+launch.Host, "--port="+strconv.Itoa(port))
+	}
+	return launch.Spec{Path: binary, Args: args, CPUs: o.CPUs, Yield: o.Yield}
 }
 
 // ThreadBytes is the maxmemory that Dragonfly needs for each thread, or it does not start.

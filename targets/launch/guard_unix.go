@@ -9,7 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 )
 
@@ -129,8 +131,15 @@ func (g *guard) start(o order) error {
 		// launcher's own priority is even lower.
 		_ = syscall.Setpriority(syscall.PRIO_PROCESS, 0, yieldingNice)
 	}
+	dir, err := filepath.Abs(cmp.Or(o.Dir, g.dir))
+	if err != nil {
+		return err
+	}
+	for i, arg := range o.Args {
+		o.Args[i] = strings.ReplaceAll(arg, OwnFolder, dir)
+	}
 	server := exec.Command(o.Path, o.Args...)
-	server.Dir, server.Stdout, server.Stderr = cmp.Or(o.Dir, g.dir), os.Stdout, os.Stderr
+	server.Dir, server.Stdout, server.Stderr = dir, os.Stdout, os.Stderr
 	if o.Piped {
 		// Close the guard's copies of the pipes. Otherwise the launcher
 		// could not detect the end of the server's output.

@@ -153,7 +153,8 @@ func (o LaunchOptions) spec(port int) launch.Spec {
 	if o.Replicas > 0 { // by default, a primary waits for further replicas before it sends its data
 		args = append(args, "--repl-diskless-sync-delay", "0")
 	}
-	return launch.Spec{Path: command[0], Upgrade: o.Upgrade, Own: len(command) - 1, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
+	args = launch.Isolated(append(args, o.Args...))
+	return launch.Spec{Path: command[0], Upgrade: o.Upgrade, Own: len(command) - 1, Args: args, CPUs: o.CPUs, Yield: o.Yield}
 }
 
 // setServing configures a node for normal operation. It sets the node timeout,

@@ -3,6 +3,9 @@
 package redis_test
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -26,6 +29,32 @@ func TestFirstServerKnowsTheStrategies(t *testing.T) {
 		}
 		if addrs := c.Access().Addrs; len(addrs) != 1 {
 			t.Errorf("servers %v; want one", addrs)
+		}
+	})
+}
+
+func TestAnIncludedFileLeavesTheUsersFolderAlone(t *testing.T) {
+	const settings = `dir "%[1]s"
+pidfile "%[1]s/pid"
+cluster-config-file "%[1]s/nodes.conf"
+port 0
+requirepass secret
+maxmemory-policy allkeys-lru
+`
+	peer.Each(t, peer.Servers, func(t *testing.T, s *peer.Server) {
+		data := t.TempDir()
+		file := filepath.Join(t.TempDir(), "redis.conf")
+		if err := os.WriteFile(file, fmt.Appendf(nil, settings, data), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c := redistest.LaunchOn(t, s, redis.LaunchOptions{Nodes: 3, FirstOnly: true, Args: []string{"--include", file}})
+		server := peer.Dial(t, c.Access().Addrs[0])
+		server.Text("SAVE")
+		if written, err := os.ReadDir(data); err != nil || len(written) > 0 {
+			t.Errorf("the user's folder has %v, %v", written, err)
+		}
+		if got := server.Value("CONFIG", "GET", "maxmemory-policy").Elems[1].Text; got != "allkeys-lru" {
+			t.Errorf("the policy is %s, want that of the file", got)
 		}
 	})
 }

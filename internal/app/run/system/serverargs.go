@@ -2,6 +2,7 @@ package system
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -41,8 +42,13 @@ func (o *Options) commandLine(options []string) (args []string, err error) {
 			words = append([]string{name, value}, words[1:]...)
 		}
 		name := strings.ToLower(words[0])
-		if slices.Contains(reservedServerOptions, strings.ReplaceAll(name, "_", "-")) || slices.Contains(reservedServerOptions, name) {
-			return nil, app.Usagef("--server-arg %s: loadgen sets that itself, to reach the servers that it launches", name)
+		if reserved := reservedOptionIn(words); reserved != "" {
+			return nil, app.Usagef("--server-arg %s: loadgen sets that itself, to reach the servers that it launches", reserved)
+		}
+		if name == "include" && len(words) == 2 { // the server would look for the file in its own folder
+			if words[1], err = filepath.Abs(words[1]); err != nil {
+				return nil, fmt.Errorf("--server-arg include: %w", err)
+			}
 		}
 		if o.Product().OwnArgs {
 			option := "--" + words[0]
@@ -58,6 +64,22 @@ func (o *Options) commandLine(options []string) (args []string, err error) {
 		args = append(append(args, "--"+words[0]), words[1:]...)
 	}
 	return args, nil
+}
+
+// reservedOptionIn returns the reserved option that the words of a --server-arg set, or "".
+// To a server, each further word that begins with two dashes is another option.
+func reservedOptionIn(words []string) string {
+	for i, word := range words {
+		if i > 0 && !strings.HasPrefix(word, "--") {
+			continue
+		}
+		name := strings.ToLower(OptionName(word))
+		dashed := strings.ReplaceAll(name, "_", "-")
+		if slices.Contains(reservedServerOptions, name) || slices.Contains(reservedServerOptions, dashed) {
+			return name
+		}
+	}
+	return ""
 }
 
 // ShareServerArgs prepares the options that the user has given for all of several targets. It moves
