@@ -63,6 +63,8 @@ type Progress struct {
 	Phases *targets.Phases
 	// Late is how long before this report the batch had already moved.
 	Late time.Duration
+
+	logged taskTime // of a batch that has moved
 }
 
 // ErrNoPrimaryAuth means that the nodes of an atomic migration could not log in to each other.
@@ -227,8 +229,8 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if err != nil {
 		progress, err = r.end(ctx, b, task, err)
 	}
-	timing := targets.Moved{Started: started, Took: time.Since(started), Checking: progress.Late}
-	timing.RoundTrips = max(0, onNetwork(1)-progress.Late) // the servers worked during all polls but the last
+	// The servers worked during all polls but the last.
+	timing := progress.timing(started, time.Since(started), onNetwork(1))
 	if !progress.Moved && err == nil {
 		var where string
 		progress.Moved, where = r.findOwner(ctx, b, task)

@@ -89,6 +89,7 @@ func (m redisMover) readRecord(ctx context.Context, b Batch, task map[string]str
 	switch progress.State {
 	case "completed":
 		progress.Ended, progress.Moved = true, true
+		progress.logged = taskTimeOf(task["create_time"], task["end_time"], time.Millisecond)
 	case "canceled":
 		progress.Ended = true
 	case "failed":

@@ -110,6 +110,7 @@ func exportProgress(job map[string]string) Progress {
 	switch progress.State {
 	case "success":
 		progress.Ended, progress.Moved = true, true
+		progress.logged = taskTimeOf(job["create_time"], job["last_update_time"], time.Second)
 	case "failed", "cancelled":
 		progress.Ended = true
 	}
