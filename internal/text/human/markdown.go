@@ -29,27 +29,38 @@ func (d *Document) MarkdownWith(w io.Writer, file func(name string, image Image)
 	}
 	sections := d.Filled(medium)
 	folds := len(sections) > 0 && sections[0].Role == Answer
-	var warnings, details bytes.Buffer
+	var details bytes.Buffer
 	for _, s := range sections {
 		switch {
 		case !folds || s.Role == Answer:
 			s.markdown(&out, file)
-		case s.ID == NoticesID:
-			markdownLines(&warnings, s.Lead)
+		case s.ID == NoticesID: // never folded, since the answer may be wrong without them
+			markdownLines(&out, s.Lead)
 		default:
 			s.markdown(&details, file)
 		}
 	}
-	for _, chapter := range d.Chapters {
+	for i, chapter := range d.Chapters {
+		chapter.markdownWarnings(&out, i+1)
 		details.WriteByte('\n')
 		if err := chapter.MarkdownWith(&details, file); err != nil {
 			return err
 		}
 	}
-	fold(&out, Counted(len(notice.Merge(d.Notices).Serious()), "warning"), &warnings)
 	fold(&out, "Details", &details)
 	_, err := w.Write(out.Bytes())
 	return err
+}
+
+// markdownWarnings writes the errors and warnings of a chapter that is folded away.
+// Its number tells it from others with the same title.
+func (d *Document) markdownWarnings(out *bytes.Buffer, number int) {
+	serious := notice.Merge(d.Notices).Serious()
+	if len(serious) == 0 {
+		return
+	}
+	fmt.Fprintf(out, "\n**%d. %s**\n", number, escape(Clean(d.Title)))
+	markdownLines(out, cleanLines(lists.Map(serious, NoticeLine)))
 }
 
 // fold writes Markdown that the reader can unfold, unless it is empty.
