@@ -67,6 +67,8 @@ func whyMisleading(change compare.Change, a, b *results.Record) string {
 	case unit != gate.Bytes || change.Primary:
 	case change.Metric == "memory" || !knowsKeyMemory(a) || !knowsKeyMemory(b):
 		return "it includes the empty process"
+	case clientsAndPipeline(a) != clientsAndPipeline(b):
+		return "it includes the buffers of other connections or pipelines"
 	case mayGrowWithSpeed(a) || mayGrowWithSpeed(b):
 		return "the faster system may have been sent more data"
 	case math.Abs(gainedPerNode(a)*(change.Ratio-1)) < idleGrowthBytes:

@@ -119,7 +119,7 @@ func TestConclusionOnMemory(t *testing.T) {
 		want             string
 	}{
 		"a larger process": {"throughput", "SET", 300, ""},
-		"larger keys":      {"throughput", "SET", 600, "memory per key"},
+		"larger keys":      {"throughput", "SET", 600, "process growth per key"},
 		"maybe buffers":    {"throughput", "SET", 336, ""},
 		"growing lists":    {"throughput", "RPUSH", 150, ""},
 		"on request":       {"memory", "SET", 300, "server memory"},
@@ -127,7 +127,7 @@ func TestConclusionOnMemory(t *testing.T) {
 		operation := `{"command": "` + test.command + `"}`
 		c := closedLoops(t, test.primary, test.keyBytes, operation, operation)
 		h := comparisonHeadline(c)
-		if got := h.conclusions(c)[0].Text; regexp.MustCompile(`server memory|memory per key`).FindString(got) != test.want {
+		if got := h.conclusions(c)[0].Text; regexp.MustCompile(`server memory|process growth per key`).FindString(got) != test.want {
 			t.Errorf("%s: want %q as the memory in %q", name, test.want, got)
 		}
 		if !hasRow(h.rows, "memory.key") || hasRow(h.rows, "memory") != (test.primary == "memory") {
@@ -137,6 +137,29 @@ func TestConclusionOnMemory(t *testing.T) {
 		err := Comparison(&sheet, "csv-table", c, Options{})
 		if err != nil || !strings.Contains(sheet.String(), ",memory_bytes") || c.Against[0].Change("memory").Outcome != compare.Worse {
 			t.Errorf("%s: programs have lost the resident memory: %v\n%s", name, err, &sheet)
+		}
+	}
+}
+
+func TestClientsAreNoMemoryOfKeys(t *testing.T) {
+	const set = `{"command": "SET"}`
+	for name, change := range map[string]func(*results.Record){
+		"connections": func(rec *results.Record) { rec.Config.Connections += 300 },
+		"pipeline":    func(rec *results.Record) { rec.Config.Pipeline += 16 },
+	} {
+		c := closedLoops(t, "throughput", 600, set, set)
+		for _, rec := range c.Sides[1].Records() {
+			change(rec)
+		}
+		h := comparisonHeadline(c)
+		if hasRow(h.rows, "memory.key") || !hasRow(h.rows, "memory") {
+			t.Errorf("%s: want the memory of the process in %q", name, headlineLines(h))
+		}
+		if shown := worded(c, c.Against[0]); differs(shown.Change("memory")) || differs(shown.Change("memory.key")) {
+			t.Errorf("%s: the memory is judged: %q", name, h.conclusions(c)[0].Text)
+		}
+		if c.Against[0].Change("memory.key").Outcome != compare.Worse {
+			t.Errorf("%s: programs have lost the outcome of memory.key", name)
 		}
 	}
 }

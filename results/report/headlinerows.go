@@ -56,7 +56,9 @@ func (h *headline) allRows() []row {
 		// In a closed loop, a request hardly waits before it is sent.
 		percentile, isService := strings.CutPrefix(m.Name, "service.")
 		repeats := isService && !h.inSheet && h.all(closedLoop) && hasRow(rows, percentile)
-		if slices.ContainsFunc(h.columns, isWorse) && !hasRow(rows, m.Name) && !isPeak && !repeats {
+		showsBuffers := m.Name == "memory.key" && !h.inSheet && !h.haveSameClients()
+		leftOut := isPeak || repeats || showsBuffers
+		if slices.ContainsFunc(h.columns, isWorse) && !hasRow(rows, m.Name) && !leftOut {
 			rows = append(rows, h.furtherRow(m.Name).as(worseRow))
 		}
 	}
@@ -74,7 +76,28 @@ func (h *headline) furtherRow(metric string) row {
 	if assess.Named(metric).Place == assess.MainRow {
 		r.title = cmp.Or(h.wholeRunTitle(metric), metricTitle(metric))
 	}
+	if metric == "memory.key" && !h.inSheet && h.all(assess.KnowsGrowth) {
+		r.title = h.keyMemoryTitle()
+	}
 	return r
+}
+
+// keyMemoryTitle says which memory the servers have gained. A process grows by more than its keys take.
+func (h *headline) keyMemoryTitle() string {
+	switch {
+	case h.all(func(rec *results.Record) bool { return rec.Target.Launched }):
+		return "process growth per key"
+	case h.all(func(rec *results.Record) bool { return !rec.Target.Launched }):
+		return "used memory per key"
+	}
+	return "memory growth per key"
+}
+
+// haveSameClients reports whether all systems had the same connections and pipeline.
+// Otherwise their buffers differ, which would pass for memory of the keys.
+func (h *headline) haveSameClients() bool {
+	first := clientsAndPipeline(h.columns[0].first())
+	return h.all(func(rec *results.Record) bool { return clientsAndPipeline(rec) == first })
 }
 
 // figures returns the row of a metric.
@@ -406,7 +429,7 @@ func (h *headline) furtherMetrics() (metrics []string) {
 		for _, m := range assess.Metrics {
 			if m.Place == place && (place == assess.PlainRow || h.isRepeated()) && m.MattersFor(h.records()) {
 				name := m.Name
-				if name == "memory" && !h.inSheet && h.all(knowsKeyMemory) {
+				if name == "memory" && !h.inSheet && h.all(knowsKeyMemory) && h.haveSameClients() {
 					name = "memory.key"
 				}
 				metrics = append(metrics, name)
