@@ -43,6 +43,7 @@ func (c *core) recordAndFollow(f *flight, now int64) {
 		stopped := c.aborted != ""
 		if next == nil && !it.Ended && !stopped {
 			next = c.nextStep(it)
+			c.extendDrain(now)
 		}
 	}
 	c.sink.Record(c.worker, &f.Request)
@@ -63,6 +64,14 @@ func (c *core) recordAndFollow(f *flight, now int64) {
 	// The oldest iterations go first. Otherwise each step would wait for the whole backlog of a stall.
 	waiting := c.nodes[next.node].queue.head
 	c.place(next, waiting != nil && now-it.Nanos <= waiting.Due, now)
+}
+
+// extendDrain gives a step after the end of the load the whole drain time, so that a long
+// iteration can finish. That does not hold behind a backlog, which may take any time.
+func (c *core) extendDrain(now int64) {
+	if c.stage == stageDraining && len(c.waiting) == 0 {
+		c.drainUntil = now + c.drain
+	}
 }
 
 // fillFor returns the write that follows a request, or nil unless that is a read which missed.
