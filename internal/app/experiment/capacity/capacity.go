@@ -92,6 +92,7 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 		s.setup.Plan.Command = run.HidePasswords(s.setup.Plan.Command, other.Options.System.Target, other.Options.System.Redacted())
 	}
 	s.search.Warmup = lists.ValueOr(options.Warmup, search.DefaultTrialWarmup)
+	s.search.MostSteps = s.setup.Plan.Workload.Grouping().MostSteps
 	s.search.Strategy = s.setup.Plan.Strategy
 	return s.search.Validate()
 }

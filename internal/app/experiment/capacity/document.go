@@ -99,7 +99,7 @@ func (s *Record) answer() []human.Line {
 	switch {
 	case s.Idle.PerSec > 0:
 	case s.RoundTripUS > 0:
-		text = fmt.Sprintf("%s meets %s at no rate, since a round trip takes %s", who, s.Objective, human.Micros(s.RoundTripUS))
+		text = fmt.Sprintf("%s meets %s at no rate, since a round trip takes %s", who, s.Objective, s.roundTripText())
 	case len(s.Idle.Searches) == 0:
 		text = who + ": no search came to its end"
 	default:
@@ -129,8 +129,31 @@ func (s *Record) loadgenDecided() bool {
 	return len(failed) > 0 && 2*len(prompt) <= len(failed)
 }
 
-// findingText gives a capacity, also as a multiple of the recorded traffic.
+// roundTripText gives the round trip by which no rate meets the objective.
+func (s *Record) roundTripText() string {
+	if strings.Contains(s.Objective, "iteration.") {
+		return human.Micros(s.RoundTripUS) + ", and an iteration needs several"
+	}
+	return human.Micros(s.RoundTripUS)
+}
+
+// iterationShare returns the number of iterations for each request in the trials that passed.
+func (s *Record) iterationShare() float64 {
+	var iterations, requests int64
+	for _, t := range s.Trials {
+		if t.Passed && t.Iterations != nil {
+			iterations += t.Iterations.Count
+			requests += t.Requests
+		}
+	}
+	return float64(iterations) / float64(max(1, requests))
+}
+
+// findingText gives a capacity, also in iterations or as a multiple of the recorded traffic.
 func (s *Record) findingText(f *results.CapacityFinding) string {
+	if share := s.iterationShare(); share > 0 {
+		return fmt.Sprintf("%s (%s iterations a second)", rateText(f), human.Significant(share*f.PerSec, 3))
+	}
 	if s.RecordedPerSec == 0 {
 		return rateText(f)
 	}

@@ -70,7 +70,7 @@ func (s *Record) ownNotices() notice.List {
 	notices := tables.CapacityNotices(s.Capacity)
 	if s.RoundTripUS > 0 {
 		notices.Addf(neverMet, "no rate was searched, because even the fastest round trip took %s: "+
-			"set an --slo above that, or run loadgen closer to the servers", human.Micros(s.RoundTripUS))
+			"set an --slo above that, or run loadgen closer to the servers", s.roundTripText())
 		return notices
 	}
 	if len(notices.Serious()) == 0 && s.loadgenDecided() {

@@ -34,6 +34,7 @@ const (
 // Plan describes how to search for a target's capacity.
 type Plan struct {
 	Objectives []Objective
+	MostSteps  int     // of the workload's iterations
 	Resolution float64 // a search ends when the lowest failed rate is within this fraction of the highest passed rate
 	Searches   int
 	Trial      time.Duration // duration of one trial's load
