@@ -30,9 +30,9 @@ func registerRun(f *pflag.FlagSet, o *run.Options) {
 		f.VarP(nonzero{(*countValue)(&o.Requests)}, "requests", "n", "number of requests to measure, such as 1M; with --duration, the run ends at the first of both limits")
 		f.StringArrayVar(&o.Phases, "phase", nil, "`phase` of the load, such as ramp,for=30s,from=10%,to=90%; may be repeated, in order; "+
 			"the kinds are load, warmup, steady, ramp, step, burst and sine; a rate is a number or a share of the peak throughput")
+		f.StringVar(&o.WaitTime, "wait-time", "", "`time` for which each client waits after an operation or iteration, such as 1s or 1s-3s; "+
+			"makes the load a closed loop (default: the workload's, or none)")
 	})
-	f.StringVar(&o.WaitTime, "wait-time", "", "`time` for which each client waits after an operation or iteration, such as 1s or 1s-3s; "+
-		"makes the load a closed loop (default: the workload's, or none)")
 	registerChurn(f, o)
 	registerWarmup(f, o)
 	registerMeasurement(f, o)

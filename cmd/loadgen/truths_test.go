@@ -112,9 +112,15 @@ var truths = []truth{
 			want: "iteration=login|browse|buy p50_us=40200|40200|80400 failed=0"},
 		{line: runLine + "-c 100 --wait-time 480ms",
 			want: "throughput_ops_per_s=200 iterations_per_s= limited_by=wait_time verdict=VALID"},
-		{line: versusLine + visits + "-c 20 --primary iteration.p50",
+		{line: runLine + visits + "-c 10 --wait-time 5ms",
+			want: "limited_by=connections"},
+		{line: runLine + "--duration 1m -c 200 -n 1000 --wait-time 1s-3s", // the clients finish one by one
+			want: "requests=1000 verdict=VALID"},
+		{line: searchLine + visits + "--slo iteration.p99<30ms", concludes: "an iteration needs several",
+			want: "capacity_ops_per_s=0"},
+		{line: versusLine + visits + "-c 40 --wait-time 200ms --primary iteration.p50",
 			want: "iteration_p50_us=40200|20200 iteration_p99_us=80400|40400 change_ratio=|0.5 outcome=|better " +
-				"iterations_per_s=135|161 iteration_failed_share=0 " + noIterationsDuring},
+				"iterations_per_s=161|179 iteration_failed_share=0 " + noIterationsDuring},
 		{line: sweepLine + visits + "-c 50 --duration 6s --vary wait-time=152ms,452ms",
 			want: "iterations_per_s=250|100 iteration_p50_us=40200 iteration_p99_us=80400 iteration_failed_share=0 " + noIterationsDuring},
 	}},

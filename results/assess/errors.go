@@ -115,6 +115,9 @@ func judgeErrors(rec *results.Record) []finding {
 	var reasons []finding
 	if rec.Totals.Requests == 0 {
 		why := "no request ended in the measurement"
+		if wait := rec.Config.WaitTime; wait != nil && wait.MaxSeconds > rec.Config.DurationSeconds && rec.Partial == "" {
+			why = "all clients were still in their first wait: lengthen --duration"
+		}
 		if rec.Interrupted {
 			why = "the run was interrupted first"
 		}

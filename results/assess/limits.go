@@ -99,6 +99,9 @@ func judgeLimit(rec *results.Record, limit string, idle float64, metrics ...stri
 	if rec.Notices.Has(notice.Kind{Code: connectionsRefused}) {
 		raise = "--pipeline"
 	}
+	if rec.Config.WaitTime != nil {
+		raise = "--connections"
+	}
 	if rec.Notices.Has(notice.Kind{Code: "trace_few_clients"}) {
 		raise = "--amplify"
 	}

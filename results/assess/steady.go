@@ -35,8 +35,11 @@ type stretch struct {
 // steadyStretches returns the parts of the measurement in which the offered
 // load is constant. In these parts, only the system can cause a drift. They are
 // the steady phases, or the whole measurement if it has no phases. A trace has
-// no such parts.
+// no such parts. Nor have waiting clients with a number of requests, which finish one by one.
 func steadyStretches(rec *results.Record) []stretch {
+	if rec.Config.WaitTime != nil && rec.Config.Requests > 0 {
+		return nil
+	}
 	if len(rec.Phases) == 0 {
 		return []stretch{{start: math.Inf(-1), end: math.Inf(1)}}
 	}

@@ -18,10 +18,11 @@ func (e *engine) waitingRate(roundTrip time.Duration) float64 {
 	return float64(e.shape.connections) * requests / max(cycleSeconds, 1/MaxRate)
 }
 
-// limitOfWaiting returns what limited the throughput of clients with a wait time. That is the
-// server only if they spent most of their time in its queue. By Little's law, the throughput
-// times the mean time in the queue is the number of clients in it.
+// limitOfWaiting returns what limited the throughput of clients with a wait time. It is where
+// they spent most of their time: in the server's queue, on the way, or waiting. By Little's
+// law, the throughput times the mean time in a place is the number of clients there.
 func limitOfWaiting(step clients.Step, service results.Latency) string {
+	pending := step.PerSec * service.Mean / 1e6
 	queued := step.PerSec * (service.Mean - service.Min) / 1e6
 	switch {
 	case step.PerSec <= 0:
@@ -30,6 +31,8 @@ func limitOfWaiting(step clients.Step, service results.Latency) string {
 		return results.LimitedByClient
 	case queued > float64(step.Connections)/2:
 		return results.LimitedByServer
+	case pending > float64(step.Connections)/2:
+		return results.LimitedByConnections
 	}
 	return results.LimitedByWaitTime
 }
