@@ -16,7 +16,7 @@ import (
 //	ZADD {key} [{score} {member}]
 //
 // Words are separated by spaces. The part in brackets is repeated as often as
-// the operation's count requires. docs/reference/workload-format.md lists the
+// the operation's count requires. docs/reference/workload-operations.md lists the
 // placeholders.
 
 // formPlaceholders holds the names of the placeholders of forms, which are written
@@ -122,7 +122,7 @@ func closestPlaceholder(name string) string {
 	if best := human.ClosestName(name, slices.Sorted(maps.Keys(formPlaceholders))); best != "" {
 		return fmt.Sprintf("did you mean {%s}?", best)
 	}
-	return "`loadgen help workload-format` lists the placeholders"
+	return "`loadgen help workload-operations` lists the placeholders"
 }
 
 // has reports whether the form has at least one of the given placeholders.
@@ -171,7 +171,7 @@ func (m *Mix) call() (call, error) {
 	if len(f.words) == 0 {
 		names := slices.Sorted(maps.Keys(commands))
 		if best := human.ClosestName(f.name, names); best != "" && best != m.Command {
-			return call{}, fmt.Errorf("%q is unknown; did you mean %s? `loadgen help workload-format` lists the commands; write any other command with its arguments, as in ZADD {key} {score} {member}",
+			return call{}, fmt.Errorf("%q is unknown; did you mean %s? `loadgen help workload-operations` lists the commands; write any other command with its arguments, as in ZADD {key} {score} {member}",
 				clip(m.Command), best)
 		}
 		return call{}, fmt.Errorf("%q is unknown; want one of %s, or a command with its arguments, as in ZADD {key} {score} {member}", clip(m.Command), strings.Join(names, ", "))

@@ -22,7 +22,7 @@ const (
 	searchedKeys = 1 << 17
 )
 
-// hotRow is a row of that table; docs/reference/workload-format.md explains the columns.
+// hotRow is a row of that table; docs/reference/workload-keys.md explains the columns.
 type hotRow struct {
 	slot, keys, shape int64
 	shares            [2]int64 // of the reads, and of the writes

@@ -26,7 +26,7 @@ const (
 	MaxStages    = 64      // largest number of stages in a preload
 )
 
-// Commands describes requests by their command lines. docs/reference/workload-format.md explains
+// Commands describes requests by their command lines. docs/reference/workload-commands.md explains
 // every field.
 type Commands struct {
 	Key   string `yaml:"key,omitempty" json:"key,omitempty"`     // what {key} stands for: text with one %d; default key:%d

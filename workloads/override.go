@@ -48,7 +48,7 @@ func parsePopularity(text string) (p Popularity, err error) {
 	mapping := "{kind: " + strings.NewReplacer(":", ", ", "=", ": ", ",", ", ").Replace(text) + "}"
 	if !popularityForm.MatchString(text) || yaml.UnmarshalWithOptions([]byte(mapping), &p, yaml.Strict()) != nil || p.Kind == "" {
 		return p, errors.New("want a Zipf exponent such as 0.99, or a kind with its fields, such as uniform or " +
-			"hotspot:data=0.01,requests=0.9; `loadgen help workload-format` lists them")
+			"hotspot:data=0.01,requests=0.9; `loadgen help workload-keys` lists them")
 	}
 	return p, nil
 }

@@ -234,7 +234,7 @@ func locate(tree *ast.File, fault *Fault) {
 func unknownField(at *token.Token) string {
 	best := human.ClosestName(at.Value, fieldNames(reflect.TypeFor[Spec](), nil))
 	if best == "" || best == at.Value {
-		return fmt.Sprintf("there is no field %q here; `loadgen help workload-format` lists them", clip(at.Value))
+		return fmt.Sprintf("there is no field %q here; `loadgen help workload-format` describes the format", clip(at.Value))
 	}
 	return fmt.Sprintf("there is no field %q; did you mean %q?", clip(at.Value), best)
 }

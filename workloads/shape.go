@@ -13,7 +13,7 @@ import (
 )
 
 // Shape is a row of a family's shapes: some keys, and what each of them holds.
-// docs/reference/workload-format.md explains the columns.
+// docs/reference/workload-keys.md explains the columns.
 type Shape struct {
 	Keys, Expiring int64
 	Elements       int64 // 1 for a string

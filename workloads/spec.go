@@ -36,8 +36,8 @@ const (
 	maxWeight        = 1e12
 )
 
-// Spec is a workload in the form of its file; docs/reference/workload-format.md explains
-// every field. Zero means the documented default.
+// Spec is a workload in the form of its file; docs/reference/workload-*.md explain
+// the fields. Zero means the documented default.
 type Spec struct {
 	Name        string `yaml:"name" json:"name"`
 	Description string `yaml:"description,omitempty" json:"description,omitempty"`
@@ -55,7 +55,7 @@ type Spec struct {
 	Prefix     string     `yaml:"prefix,omitempty" json:"prefix,omitempty"`           // prefix of every key
 	Slot       *slot.Slot `yaml:"slot,omitempty" json:"slot,omitempty"`               // slot to which %[slot]s directs the keys
 	Popularity Popularity `yaml:"popularity,omitempty" json:"popularity,omitzero"`
-	ValueSize  string     `yaml:"value_size,omitempty" json:"value_size,omitempty"` // sizes in bytes; see docs/reference/workload-format.md
+	ValueSize  string     `yaml:"value_size,omitempty" json:"value_size,omitempty"` // sizes in bytes; see docs/reference/workload-keys.md
 	Content    string     `yaml:"content,omitempty" json:"content,omitempty"`       // content of values: random, unique, compressible:RATIO and others
 	Checked    bool       `yaml:"checked,omitempty" json:"checked,omitempty"`       // whether reads check that a value belongs to its key
 	Families   []Family   `yaml:"families,omitempty" json:"families"`
@@ -90,7 +90,7 @@ type Family struct {
 	Share  *float64 `yaml:"share,omitempty" json:"share,omitempty"`   // number of keys relative to the other families; default 1
 	Weight *float64 `yaml:"weight,omitempty" json:"weight,omitempty"` // number of requests relative to the other families; default: Share
 	Tags   *Tags    `yaml:"tags,omitempty" json:"tags,omitempty"`
-	Slots  string   `yaml:"slots,omitempty" json:"slots,omitempty"` // distribution of the keys over the slots; see docs/reference/workload-format.md
+	Slots  string   `yaml:"slots,omitempty" json:"slots,omitempty"` // distribution of the keys over the slots; see docs/reference/workload-keys.md
 	Ranges []Range  `yaml:"ranges,omitempty" json:"ranges,omitempty"`
 	// Popularity and ValueSize replace the spec's fields of the same name.
 	Popularity Popularity `yaml:"popularity,omitempty" json:"popularity,omitzero"`

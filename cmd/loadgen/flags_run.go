@@ -44,7 +44,7 @@ func registerWorkload(f *pflag.FlagSet, o *run.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.StringVarP(&o.Workload, "workload", "w", workloads.Default, "workload: a preset's `name` (see loadgen workloads) or a YAML file")
 		f.Var(nonzero{(*countValue)(&o.Keys)}, "keys", "number of keys, such as 100000 or 100k (default: the workload's)")
-		f.StringVar(&o.ValueSize, "value-size", "", "`bytes` of a value, such as 100 or 64-256; or a distribution, see loadgen help workload-format (default: the workload's)")
+		f.StringVar(&o.ValueSize, "value-size", "", "`bytes` of a value, such as 100 or 64-256; or a distribution, see loadgen help workload-keys (default: the workload's)")
 		f.StringVar(&o.Ratio, "ratio", "", "ratio `SET:GET`, such as 1:9 (default: the workload's)")
 		f.StringVar(&o.Popularity, "popularity", "", "`distribution` of requests over keys: uniform, a Zipf exponent such as 0.99, "+
 			"or hotspot:data=0.01,requests=0.9 (default: the workload's)")

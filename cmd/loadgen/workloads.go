@@ -27,7 +27,7 @@ func newWorkloads(p *program) *cobra.Command {
 		Short: "List the workloads, show one, check a file",
 		Long: `A workload describes the keys, how often each is requested, the sizes of values,
 and the mix of operations. It is the name of a preset or a YAML file;
-"loadgen help workload-format" explains every field.
+"loadgen help workload-format" describes the format.
 
 To write your own, print the nearest preset into a file, change it, check it and
 run it.`,

@@ -41,7 +41,7 @@ const (
 )
 
 // generalRemedy is the advice for a reason that remedies does not list.
-const generalRemedy = "loadgen help workload-format lists what a replay does not send"
+const generalRemedy = "loadgen help replay-details lists what a replay does not send"
 
 func (why skip) remedy() string { return cmp.Or(remedies[why], generalRemedy) }
 
