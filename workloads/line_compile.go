@@ -241,7 +241,8 @@ func (w *Workload) compileWords(p *program, r *requestProgram, words []lineWord)
 			w.written.add(w.spec.Prefix, words[i], p, r.keyDraw)
 		}
 		word := words[i]
-		if !isKey && isIndexPrefix(args, i) {
+		hasPrefix := strings.HasPrefix(string(args[i]), w.spec.Prefix) // whoever chose the prefix may have written it
+		if !isKey && !hasPrefix && isIndexPrefix(args, i) {
 			word = w.prefixed(word)
 		}
 		steps = append(steps, w.stepOfWord(keys, word, isKey))

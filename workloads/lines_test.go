@@ -71,6 +71,7 @@ func TestLineSends(t *testing.T) {
 
 		`FT.CREATE i ON HASH prefix 2 a: b: SCHEMA f TEXT`: `FT.CREATE i ON HASH prefix 2 p:a: p:b: SCHEMA f TEXT`,
 		`FT.CREATE prefix PREFIX 1 schema SCHEMA f TEXT`:   `FT.CREATE prefix PREFIX 1 p:schema SCHEMA f TEXT`,
+		`FT.CREATE i PREFIX 1 p:a: SCHEMA f TEXT`:          `FT.CREATE i PREFIX 1 p:a: SCHEMA f TEXT`,
 		`FT.CREATE i SCHEMA prefix 1 TEXT`:                 `FT.CREATE i SCHEMA prefix 1 TEXT`,
 	} {
 		quoted, _ := json.Marshal(line)
