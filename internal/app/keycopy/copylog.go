@@ -42,8 +42,8 @@ const (
 	// EventFound records keys that a run with other filters or another path had written, and that
 	// this run has found unchanged. They count as copied by both runs.
 	EventFound LogEvent = "found"
-	// EventLacked records copied keys that a backup lacked which only its keys have matched to the
-	// log. They may be another server's, so they stay on the target until the user says otherwise.
+	// EventLacked records copied keys that a backup lacked, in a log with a guess or a lookalike.
+	// They may be another server's, so they stay on the target until the user says otherwise.
 	// EventWrite and EventFound end that state.
 	EventLacked LogEvent = "lacked"
 	// EventUnwritten records keys whose new value the target has refused. They keep
@@ -76,9 +76,11 @@ type LogLine struct {
 	Why    string   `json:"why,omitempty"`    // Refused, Unwritten
 	// Begin: Backup is nil for a running source, and Filters is "" if all keys are
 	// copied. Named is set if the user chose the name of the log when it was created.
+	// Guessed is set if only the keys of the backup have matched it to the log.
 	Backup  *backups.Provenance `json:"backup,omitempty"`
 	Filters string              `json:"filters,omitempty"`
 	Named   bool                `json:"named,omitempty"`
+	Guessed bool                `json:"guessed,omitempty"`
 	// Followed, Switched: Changes is the number of keys that were written
 	// or deleted after everything had been copied.
 	Changes  int64    `json:"changes,omitempty"`

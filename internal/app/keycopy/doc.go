@@ -87,6 +87,7 @@ What the copy has written:
 	journal.go     writes the log; copylog.go: its format; resume.go: reads it
 	findlog.go     finds the log of a source; otherlogs.go: deals with those of others
 	preview.go     reads a backup first, to recognise it by its keys or to refuse an older one
+	lookalike.go   recognises backups that fill in keys beside one another
 	permissions.go decides whether a run may add, update and delete
 	copiedkeys.go  the keys in the log; history.go: their values
 	authorship.go  finds keys that others have written since

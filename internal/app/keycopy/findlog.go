@@ -145,16 +145,18 @@ func (c *copying) resume(ctx context.Context, from Source) (_ *resumeState, err 
 			c.tell("the log of earlier copies between these servers is " + c.Log)
 		}
 	}
-	r, err := c.beginRun(ctx, from, now, chosen, runFacts{
+	f := runFacts{
 		namesLog:      named,
 		assumeDeleted: slices.Contains(c.Assume, AssumeDeleted),
 		onConflict:    c.OnConflict,
-	})
+	}
+	f.lookalike = f.fillsIn() && chosen.hasLookalike(now, logs, c.owned)
+	r, err := c.beginRun(ctx, from, now, chosen, f)
 	if err != nil {
 		return nil, err
 	}
 	c.others = newOtherLogs(now, logs, c.Log)
-	if c.match == declared || (!named && c.Backup != nil) {
+	if c.facts.match == declared || (!named && c.Backup != nil) {
 		c.others.lendTo(c.owned)
 	}
 	return r, nil
@@ -173,13 +175,15 @@ func (c *copying) beginRun(ctx context.Context, from Source, now *LogLine, chose
 		c.oldLog = last.Schema == 1
 		f.match = chosen.matchOf(now, last)
 		f.older = f.match == declared && now.relationTo(last).Older
+		f.afterGuess = r.guessed
 		f.moved = r.hasMoved(now)
 	}
-	c.match = f.match
+	c.facts = f
 	c.may = permissionsOf(f)
 	switch {
 	case f.match == proved:
 	case f.match == guessed:
+		now.Guessed = true
 		if err := c.logLacked(chosen.guessedBy); err != nil {
 			return nil, err
 		}

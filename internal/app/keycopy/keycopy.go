@@ -172,7 +172,7 @@ type copying struct {
 	others  *otherLogs // nil without a log
 	// relation is what the source is to the one before it in the log.
 	relation backups.Relation
-	match    match
+	facts    runFacts
 	may      permissions
 	oldLog   bool    // the log's last run has schema 1
 	snapshot *keeper // nil if no values are saved
@@ -196,7 +196,7 @@ type copying struct {
 	unproved       tally                   // see facts
 	theirs         tally                   // keys that were not deleted, because others have written them
 	filtered       tally                   // keys that were not deleted, because they were copied with other filters
-	spared         tally                   // keys that were not deleted, because only a guessed backup has shown them to be gone
+	spared         tally                   // keys that were not deleted, because they may be another server's
 	wouldBeGone    map[string]bool         // keys that a dry run would have deleted
 	conflicted     sync.Once               // a dry run warns of its first conflict
 	repeats        repeats

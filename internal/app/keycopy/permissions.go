@@ -12,6 +12,8 @@ const (
 // runFacts holds all that decides what a run may do to the target.
 type runFacts struct {
 	match         match
+	afterGuess    bool // an earlier run in the log was guessed
+	lookalike     bool // it fills in keys beside a backup with another log: see foundLog.hasLookalike
 	older         bool // the backup is older than the newest save that was copied
 	moved         bool // it is a pipe, or at another path than the save before it
 	namesLog      bool // the user has set Options.Log
@@ -27,7 +29,8 @@ type permissions struct {
 	add          bool // write missing keys; otherwise the run is refused, unless the target lacks all of them
 	update       bool // overwrite the keys in the log
 	delete       bool // delete those that the source no longer has
-	deleteLacked bool // also those that a guessed backup lacked: see EventLacked
+	deleteLacked bool // also those that were spared: see EventLacked
+	spare        bool // instead of deleting keys, log them as lacked
 }
 
 // permissionsOf is the one place that decides whether a run may add, update or delete.
@@ -38,12 +41,14 @@ func permissionsOf(f runFacts) (may permissions) {
 	may.update = !f.older || f.onConflict == Replace
 
 	// A second backup must not delete what the first one has restored.
-	restores := f.fillsIn() && f.moved
+	restores := f.fillsIn() && (f.moved || f.lookalike)
 	// A server with the same seed data looks like a later save. Only the user can tell them apart.
 	confirmed := f.namesLog || f.assumeDeleted
-	sameSource := f.match != guessed || confirmed
+	restsOnGuess := f.match == guessed || f.afterGuess
+	sameSource := !restsOnGuess || confirmed
 
 	may.delete = may.update && sameSource && !restores
 	may.deleteLacked = may.delete && confirmed
+	may.spare = may.update && !may.delete && (!sameSource || f.lookalike)
 	return may
 }

@@ -26,6 +26,7 @@ type resumeState struct {
 
 	relation backups.Relation // of the latest run's source to the last one with other files
 	ties     tie              // of the keys that the latest run writes
+	guessed  bool             // some run was matched to the log only by its keys
 	mixed    bool             // some run has read other files than this one
 	moved    bool             // the latest run's files are at another path than those before; repeating that run does not change it
 }
@@ -57,6 +58,7 @@ func (r *resumeState) start(l *LogLine) {
 			clear(r.owned.deleted)
 		}
 	}
+	r.guessed = r.guessed || l.Guessed
 	r.begin = l
 	r.pending = map[int64][]LogKey{}
 	r.twice = map[uint64]bool{}

@@ -112,7 +112,7 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 		return err
 	}
 	_, isRunning := from.(running)
-	if (!isRunning || c.match == declared) && seemsForeign(c.relation.Proof, int(c.owned.common.Load()), len(gone)) {
+	if (!isRunning || c.facts.match == declared) && seemsForeign(c.relation.Proof, int(c.owned.common.Load()), len(gone)) {
 		c.source.Suspect = allSlots
 	}
 	lacking := len(gone)
@@ -130,7 +130,7 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 	} else if !isRunning {
 		suspect = suspect.with(emptiedRanges(c.owned.bySlot(), goneBySlot))
 	}
-	if slices.Contains(c.Assume, AssumeDeleted) {
+	if slices.Contains(c.Assume, AssumeDeleted) || c.facts.lookalike { // which deletes nothing
 		suspect = SlotSet{}
 	}
 	return c.journal.inGroups(func(name []byte) bool {
@@ -151,6 +151,9 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 		if err != nil {
 			return err
 		}
+		if c.may.spare {
+			return c.spareKeys(names)
+		}
 		return c.deleteKeys(ctx, names)
 	})
 }
@@ -158,7 +161,7 @@ func (c *copying) tidy(ctx context.Context, from Source, flushed bool) error {
 // findGone returns the hashes of the copied keys that the target has and the
 // source lacks, and their number in each slot. It disowns keys that both lack.
 // A restored key, which must stay, maps to false and counts in no slot. Keys that
-// stay after a guess are no sign of a loss, so it only counts them in c.spared.
+// are already spared are no sign of a loss, so it only counts them in c.spared.
 func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bool, bySlot *perSlot, err error) {
 	holds, done, err := from.holds(ctx)
 	if err != nil {
@@ -198,7 +201,7 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 				c.spared.add(name)
 				continue
 			}
-			mirrored := c.may.delete && !c.owned.hasTie(name, otherPath)
+			mirrored := c.may.spare || (c.may.delete && !c.owned.hasTie(name, otherPath))
 			gone[c.owned.hash(name)] = mirrored
 			if mirrored {
 				bySlot[slot.Of(name)]++
@@ -207,6 +210,15 @@ func (c *copying) findGone(ctx context.Context, from Source) (gone map[uint64]bo
 		return c.forgetKeys(slices.DeleteFunc(absent, func(name []byte) bool { return c.owned.hasTie(name, otherFilters) }))
 	})
 	return gone, bySlot, err
+}
+
+// spareKeys leaves keys on the target that the run would otherwise delete.
+func (c *copying) spareKeys(names [][]byte) error {
+	for _, name := range names {
+		c.owned.addTie(name, lacked)
+		c.spared.add(name)
+	}
+	return c.recordLacked(names)
 }
 
 // sparingTie returns the tie of the keys that stay because of a guess, or 0 if the run may delete them.

@@ -26,11 +26,73 @@ func TestAGuessDeletesNoKey(t *testing.T) {
 	}
 	target.want(t, numbered("seed", 4, "eu", "v", "us", "v", "region", "us"))
 
-	// A later save at that path deletes only what has come from there.
+	// A later save at that path deletes nothing either.
 	target.mustCopy(t, writeDump(t, us, numbered("seed", 4, "region", "us"), 2, ""), keycopy.Options{})
-	target.want(t, numbered("seed", 4, "eu", "v", "region", "us"))
+	target.want(t, numbered("seed", 4, "eu", "v", "us", "v", "region", "us"))
 	target.mustCopy(t, us, keycopy.Options{Log: log})
 	target.want(t, numbered("seed", 4, "region", "us"))
+}
+
+// TestLaterSavesInheritAGuess begins with a guessed backup that lacks nothing.
+func TestLaterSavesInheritAGuess(t *testing.T) {
+	target := emptyTarget(t)
+	night := func(path string, day, keys int) (*Report, error) {
+		return target.copyFrom(t, writeDump(t, path, numbered("k", keys), day, ""), keycopy.Options{})
+	}
+	target.mustCopy(t, writeDump(t, "eu/dump.rdb", numbered("k", 8), 0, ""), keycopy.Options{})
+	target.mustCopy(t, writeDump(t, "us/dump.rdb", numbered("k", 9), 1, ""), keycopy.Options{})
+	// The last has 3 of 9 keys, so it is recognised only if those that stay do not count.
+	for n, path := range []string{"us/dump.rdb", "us/dump.rdb", "asia/dump.rdb"} {
+		r, err := night(path, 2+n, 5-n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantWarning(t, r, fmt.Sprintf("stay on the target (%d)", 4+n))
+	}
+	if _, err := night("asia/dump.rdb", 5, 0); err == nil {
+		t.Error("an empty save is not reported as a loss")
+	}
+	target.want(t, numbered("k", 9))
+	target.mustCopy(t, writeDump(t, "asia/dump.rdb", numbered("k", 3), 6, ""), assumeDeleted)
+	target.want(t, numbered("k", 3))
+}
+
+// TestRotationWithSkip ends with a round in which the source has lost most of its keys.
+func TestRotationWithSkip(t *testing.T) {
+	target := emptyTarget(t)
+	paths := []string{"red/dump.rdb", "green/dump.rdb", "blue/dump.rdb"}
+	want := keyspace{}
+	for day := range 12 {
+		keys := numbered("k", 2)
+		if day < 9 {
+			keys = numbered("k", 5)
+			maps.Copy(keys, numbered(fmt.Sprintf("day%d:", day), 3))
+		}
+		maps.Copy(want, keys)
+		target.mustCopy(t, writeDump(t, paths[day%len(paths)], keys, day, ""), skip)
+		target.want(t, want)
+	}
+}
+
+func TestUnrelatedServersWithSkipAreMirrored(t *testing.T) {
+	target := emptyTarget(t)
+	for day := range 3 {
+		want := keyspace{}
+		for n, server := range []string{"eu", "us"} {
+			keys := numbered(server, 5-day, "version", "1")
+			maps.Copy(want, keys)
+			target.mustCopy(t, writeDump(t, server+"/dump.rdb", keys, 2*day+n, ""), skip)
+		}
+		target.want(t, want)
+	}
+}
+
+func TestOnePathWithSkipIsMirroredAfterARestore(t *testing.T) {
+	target := emptyTarget(t)
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 5), 1, ""), skip)
+	target.mustCopy(t, writeDump(t, "old/dump.rdb", numbered("k", 5, "lost", "v"), 0, ""), skip)
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 4), 2, ""), skip)
+	target.want(t, numbered("k", 4, "lost", "v"))
 }
 
 // TestAnUnfinishedGuessIsRemembered begins with runs that never look for the first server's key.
