@@ -52,25 +52,20 @@ func TestDumpAgainstItsServer(t *testing.T) {
 func TestGrowthFromADumpToItsServer(t *testing.T) {
 	testkit.Long(t)
 	const pages = "for i = 1, 500 do r('SET', 'page:' .. i, string.rep('x', bytes)) end"
-	for name, test := range map[string]struct {
-		others, text string
-		byBytes      int // the exit code of a gate that only the sizes break
-	}{
-		"a tiny hash": {"r('HSET', 'config', 'f', 'v')", "page:*", gate.ExitBroken},
-		"short streams": {
-			"for i = 1, 2000 do r('XADD', 'events:' .. i, '*', 'f', 'v') end", "Only the numbers of keys", gate.ExitCannotTell,
-		},
+	for name, others := range map[string]string{
+		"a tiny hash":   "r('HSET', 'config', 'f', 'v')",
+		"short streams": "for i = 1, 700 do r('XADD', 'events:' .. i, '*', 'f', 'v') end",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := dialServer(t, peer.Redis8.Start(t))
-			s.lua(test.others + " local bytes = 500 " + pages)
+			s.lua(others + " local bytes = 500 " + pages)
 			dump := s.save()
 			if !overviewOf(t, s.url).Servers[0].Miscounts {
 				t.Skip("needs Redis 8.6 or later")
 			}
 			s.lua("local bytes = 2500 " + pages)
 			args := []string{"diff", dump, s.url, "--interval=1d", "--node-memory=100mb"}
-			expect(t, args, test.text, "!Nothing has grown")
+			expect(t, args, "page:*", "!Nothing has grown")
 			judge := func(limit string, want int) {
 				code, stdout, stderr := analyze(t, "", append(args, "--gate", limit, "--cannot-tell-exit=4")...)
 				if code != want {
@@ -78,7 +73,7 @@ func TestGrowthFromADumpToItsServer(t *testing.T) {
 				}
 			}
 			for _, limit := range []string{"growth < 20%", "growth < 100kB", "full > 365d", "headroom > 365d"} {
-				judge(limit, test.byBytes)
+				judge(limit, gate.ExitBroken)
 			}
 			s.lua("for i = 1, 1000 do r('SET', 'new:' .. i, 'v') end")
 			judge("growth < 20%", gate.ExitBroken)

@@ -186,7 +186,9 @@ func (r *Report) addTrend(cohorts []cohort, a, b *keyset.Summary, upgraded bool)
 		measured := g.Bytes
 		if change := c.new.each() - c.old.each(); c.old.keys > 0 && c.new.keys > 0 {
 			switch {
-			case c.doubted, r.methodsDiffer && math.Abs(change) <= methodShare*max(c.old.each(), c.new.each())+methodBytes:
+			case c.doubted:
+				g.Bytes = g.Keys * c.old.each()
+			case r.methodsDiffer && math.Abs(change) <= methodShare*max(c.old.each(), c.new.each())+methodBytes:
 				g.Bytes = byKeys
 			case upgraded && change <= upgradeShare*c.old.each()+methodBytes:
 				t.UpgradeBytes += g.Bytes - byKeys

@@ -78,7 +78,9 @@ type Report struct {
 	unsure        bool           // the inputs may not be the same whole system, one after the other
 	sizesUnused   bool           // both inputs have sizes, but only the numbers of keys are compared
 	miscounted    bool           // that is the fault of MEMORY USAGE
-	doubtedGrowth float64        // what was taken for a small error of MEMORY USAGE, but may be real
+	witness       *witness       // nil if none is needed, or there is none
+	doubtedGrowth float64        // by how much the growth may be larger, since MEMORY USAGE miscounts
+	forecasts     []*Forecast    // of all nodes
 	firstFullDays *float64       // the earliest DaysToFull of all nodes
 }
 
@@ -156,6 +158,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 		pairs = prefixtree.Compare(older.kinds.Collector(), newer.kinds.Collector())
 	}
 	r.addKinds(pairs, a, b)
+	refuted := r.hearWitness(pairs, a, b)
 	if named && r.byBytes {
 		r.Keys = append(r.Keys, grownKeys(older, newer, r.leastKeyGrowth(a, b))...)
 	}
@@ -164,7 +167,6 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 	if r.byBytes {
 		was, is := serverOf(a), serverOf(b)
 		upgraded := was != is && was != "" && is != ""
-		r.addOutside(upgraded)
 		cohorts := cohortsOfTotals(a, b)
 		if named {
 			least := r.leastKeyGrowth(a, b)
@@ -177,7 +179,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 			r.addTrend(cohorts, a, b, upgraded)
 			r.Changed = r.Changed || r.hiddenGrowth() > 0
 		}
-		r.addOverstated()
+		r.holdAgainstUsedMemory(refuted, upgraded)
 	}
 	if err := r.addNodes(a, b, o); err != nil {
 		return r, err
@@ -253,9 +255,9 @@ const deviations = 4
 
 // addKinds adds the kinds that have changed, and the growth of all keys.
 func (r *Report) addKinds(pairs []prefixtree.Pair, a, b *keyset.Summary) {
+	r.Kinds = []Kind{}
 	placed, variance := 0.0, 0.0
 	for i := range pairs {
-		r.doubtedGrowth += r.doubted(&pairs[i])
 		if k, changed := r.kind(&pairs[i]); changed {
 			r.Kinds = append(r.Kinds, k)
 			placed += k.Growth
@@ -299,13 +301,15 @@ func (r *Report) leastKeyGrowth(a, b *keyset.Summary) float64 {
 // chooseUnit compares by bytes if the sizes of both keysets allow it.
 func (r *Report) chooseUnit(a, b *keyset.Summary) {
 	methodsDiffer := a.Keys > 0 && b.Keys > 0 && r.Old.method != r.New.method
+	miscounted := (a.HasModelledMemory() && isMiscounted(b)) || (b.HasModelledMemory() && isMiscounted(a))
+	witness := r.witnessOf(a, b)
 	switch other := report.Unmodelled(a.Inputs); {
 	case (!a.HasBytes && a.Keys > 0) || (!b.HasBytes && b.Keys > 0):
 	case methodsDiffer && other != "" && other == report.Unmodelled(b.Inputs):
 		r.sizesUnused = true
 		r.Notices.Addf(onlyOneSized, "A file does not tell the sizes that its keys have on %s, so the keyspaces are compared by the number of keys. "+
 			"To compare bytes, keep a summary of the running server ("+shell.Program("analyze")+" keys URL --partial).", other)
-	case (a.HasModelledMemory() && isMiscounted(b)) || (b.HasModelledMemory() && isMiscounted(a)):
+	case miscounted && witness == nil:
 		r.sizesUnused = true
 		r.miscounted = true
 		r.Notices.Addf(onlyOneSized, "MEMORY USAGE misjudges this server's collections or pending entries, so the keyspaces are compared "+
@@ -314,7 +318,8 @@ func (r *Report) chooseUnit(a, b *keyset.Summary) {
 		r.byBytes = true
 		r.Unit = "bytes"
 		r.methodsDiffer = methodsDiffer
-		r.miscount = smallMiscountOf(a, b)
+		r.miscount = miscountOf(a, b)
+		r.witness = witness
 	}
 }
 

@@ -119,8 +119,16 @@ func (r *Report) addNodes(a, b *keyset.Summary, o Options) error {
 	case r.New.flags != "":
 		return fmt.Errorf("--node-memory: %s leaves out keys that take memory too", r.New.flags)
 	}
+	if r.isGrowthOpen() {
+		r.Notices.Addf(noForecast, "There is no forecast, since the growth of the collections is unknown.")
+		return nil
+	}
 	if o.Overhead.From == "" {
-		o.Overhead = size.OverheadOf(b, len(nodes) > 1)
+		source := b
+		if r.witness != nil { // the server's overhead has the error of its sizes
+			source = r.witness.dump
+		}
+		o.Overhead = size.OverheadOf(source, len(nodes) > 1)
 	}
 	shares := r.sharesOfTrend(nodes)
 	for i, memory := range size.ByNode(size.WithoutExcess(o.Overhead.BySlot(b), b), owners) {
@@ -131,6 +139,7 @@ func (r *Report) addNodes(a, b *keyset.Summary, o Options) error {
 			return fmt.Errorf("--gate: NEW shows no maxmemory for %s; add --node-memory", r.nameOfNode(nodes[i].Name))
 		}
 		f := r.forecastOf(nodes[i].Name, memory, shares[i], o)
+		r.forecasts = append(r.forecasts, f)
 		if r.Forecast == nil || f.isBefore(r.Forecast) {
 			r.Forecast = f
 		}
@@ -265,7 +274,7 @@ func (r *Report) forecastOf(name string, memory, share float64, o Options) *Fore
 		}
 		return f.UsedBytes + keys + outside*days*daySeconds/r.Seconds
 	}
-	f.DaysToReserve, f.ReserveAt = f.reaches(min(f.Node.LimitBytes(), f.fullBytes()), r.New.Taken)
+	f.DaysToReserve, f.ReserveAt = f.reaches(f.reserveBytes(), r.New.Taken)
 	f.DaysToFull, f.FullAt = f.reaches(f.fullBytes(), r.New.Taken)
 	return f
 }
@@ -281,6 +290,22 @@ func (f *Forecast) fullBytes() float64 {
 		return f.Maxmemory
 	}
 	return f.Node.MemoryBytes
+}
+
+// reserveBytes returns the used memory at which the node cuts into its headroom.
+func (f *Forecast) reserveBytes() float64 { return min(f.Node.LimitBytes(), f.fullBytes()) }
+
+// daysIfDoubtsAreReal returns when a node reaches a limit at the earliest, if it also has the doubted growth.
+func (r *Report) daysIfDoubtsAreReal(limit func(*Forecast) float64) float64 {
+	perDay := r.doubtedGrowth / r.Seconds * daySeconds
+	first := math.Inf(1)
+	for _, f := range r.forecasts {
+		faster := *f
+		faster.after = func(days float64) float64 { return f.after(days) + perDay*days }
+		days, _ := faster.reaches(limit(f), time.Time{})
+		first = min(first, orNever(days))
+	}
+	return first
 }
 
 // reaches returns after how many days the node uses some memory, and when that is

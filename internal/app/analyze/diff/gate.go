@@ -21,6 +21,8 @@ var GateMetrics = gate.Table{
 	{Name: Growth, Unit: gate.Bytes, IsChange: true, Synonyms: []string{"memory", "keys"}},
 }
 
+const mayMisjudge = "MEMORY USAGE may misjudge collections; add --replication"
+
 // judgeGate returns the outcome of a gate. No gate holds on inputs that are in doubt.
 func (r *Report) judgeGate(g gate.Gate) gate.Result {
 	const onlyCounts = "only the numbers of keys are compared"
@@ -30,10 +32,12 @@ func (r *Report) judgeGate(g gate.Gate) gate.Result {
 		reading.Detail = onlyCounts
 	case g.Metric == Growth:
 		reading = r.growthReading(g.Relative)
+	case r.Forecast == nil:
+		reading.Detail = mayMisjudge
 	case g.Metric == Full:
-		reading = r.daysReading(r.firstFullDays, "is full")
+		reading = r.daysReading(r.firstFullDays, (*Forecast).fullBytes, "is full")
 	case g.Metric == Headroom:
-		reading = r.daysReading(r.Forecast.DaysToReserve, "cuts into its headroom")
+		reading = r.daysReading(r.Forecast.DaysToReserve, (*Forecast).reserveBytes, "cuts into its headroom")
 	}
 	if r.sizesUnused {
 		reading.Add(gate.NoPass(onlyCounts))
@@ -55,7 +59,7 @@ func (r *Report) growthReading(relative bool) gate.Reading {
 	}
 	reading := gate.Reading{Value: new(value / scale)}
 	if r.doubtedGrowth != 0 {
-		reading.Add(gate.MayBe("MEMORY USAGE may misjudge collections; add --replication", (value+r.doubtedGrowth)/scale))
+		reading.Add(gate.MayBe(mayMisjudge, (value+r.doubtedGrowth)/scale))
 	}
 	if r.Error > 0 {
 		reading.Interval = &gate.Interval{Low: (value - r.Error) / scale, High: (value + r.Error) / scale}
@@ -64,7 +68,7 @@ func (r *Report) growthReading(relative bool) gate.Reading {
 }
 
 // daysReading returns the time until an event, which is nil beyond MaxDays.
-func (r *Report) daysReading(days *float64, event string) gate.Reading {
+func (r *Report) daysReading(days *float64, limit func(*Forecast) float64, event string) gate.Reading {
 	reading := gate.Reading{Value: days}
 	switch {
 	case days == nil:
@@ -74,6 +78,9 @@ func (r *Report) daysReading(days *float64, event string) gate.Reading {
 		reading.Detail = "a node " + event + " already"
 	default:
 		reading.Detail = fmt.Sprintf("a node %s %s after NEW", event, span(*days*daySeconds))
+	}
+	if r.doubtedGrowth > 0 {
+		reading.Add(gate.MayBe(mayMisjudge, r.daysIfDoubtsAreReal(limit)))
 	}
 	if r.Overstated != nil && len(r.Nodes) > 0 {
 		reading.Add(gate.NoPass("the sizes of the keys do not show which node grows"))

@@ -50,7 +50,7 @@ const (
 type judge struct {
 	byBytes       bool
 	methodsDiffer bool
-	miscount      *smallMiscount // nil if there can be none
+	miscount      *miscount // nil if there can be none
 }
 
 // kind returns the change of a kind, and reports whether it exceeds the errors.

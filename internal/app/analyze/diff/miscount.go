@@ -11,8 +11,7 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// This file decides how far the sizes from a server's MEMORY USAGE can be compared with those of a
-// dump. The witness is the server's used_memory.
+// This file says how far the sizes from a server's MEMORY USAGE may be from those of a dump.
 
 // The errors of a MEMORY USAGE that miscounts, rounded up from those of Redis 8.8.
 const (
@@ -29,6 +28,16 @@ func possibleError(kind rdb.Kind, keys, bytes uint64) float64 {
 		return missedStreamBytes * float64(keys)
 	}
 	return miscountShare * float64(bytes)
+}
+
+// possibleErrorOf is possibleError for all keys.
+func possibleErrorOf(s *keyset.Summary) (bytes float64) {
+	for kind, encodings := range s.Values.Kinds {
+		for _, t := range encodings {
+			bytes += possibleError(rdb.Kind(kind), t.Keys, t.Bytes)
+		}
+	}
+	return bytes
 }
 
 func isMeasured(s *keyset.Summary) bool { return !s.HasModelledMemory() && s.NoSizes == "" }
@@ -48,29 +57,22 @@ func isMiscounted(s *keyset.Summary) bool {
 		const leastConfirmedBytes = 5 * footprint.NotableBytes
 		return !confirmed || s.Bytes < leastConfirmedBytes
 	}
-	possible := 0.0
-	for kind, encodings := range s.Values.Kinds {
-		for _, t := range encodings {
-			possible += possibleError(rdb.Kind(kind), t.Keys, t.Bytes)
-		}
-	}
-	return mayMiscount(s) && !confirmed && footprint.IsNotable(possible, float64(s.Bytes))
+	return mayMiscount(s) && !confirmed && footprint.IsNotable(possibleErrorOf(s), float64(s.Bytes))
 }
 
-// smallMiscount describes a server whose MEMORY USAGE may have errors that are too small to show in
-// its used_memory.
-type smallMiscount struct {
-	isOld bool    // the server is OLD, and the dump NEW
-	bytes float64 // of all its keys
+// miscount describes a dump that is compared with a server whose MEMORY USAGE may be wrong.
+type miscount struct {
+	dump, server *keyset.Summary
+	serverIsOld  bool
 }
 
-// smallMiscountOf returns nil unless one keyset is a dump, and the other such a server.
-func smallMiscountOf(older, newer *keyset.Summary) *smallMiscount {
+// miscountOf returns nil unless one keyset is a dump, and the other such a server.
+func miscountOf(older, newer *keyset.Summary) *miscount {
 	switch {
 	case older.HasModelledMemory() && mayMiscount(newer):
-		return &smallMiscount{bytes: float64(newer.Bytes)}
+		return &miscount{dump: older, server: newer}
 	case newer.HasModelledMemory() && mayMiscount(older):
-		return &smallMiscount{bytes: float64(older.Bytes), isOld: true}
+		return &miscount{dump: newer, server: older, serverIsOld: true}
 	}
 	return nil
 }
@@ -82,14 +84,12 @@ func (j judge) doubted(p *prefixtree.Pair) float64 {
 		return 0
 	}
 	server, dump := &p.New, &p.Old
-	if j.miscount.isOld {
+	if j.miscount.serverIsOld {
 		server, dump = dump, server
 	}
 	excess := float64(server.Bytes) - float64(dump.Bytes)*float64(server.Keys)/float64(dump.Keys)
-	switch off := math.Abs(excess); {
-	case dump.Type() == rdb.Stream && excess > 0, // it counts too little for those
-		off > possibleError(dump.Type(), server.Keys, server.Bytes),
-		footprint.IsNotable(off, j.miscount.bytes):
+	streamsAreLarger := dump.Type() == rdb.Stream && excess > 0 // it counts too little for those
+	if streamsAreLarger || math.Abs(excess) > possibleError(dump.Type(), server.Keys, server.Bytes) {
 		return 0
 	}
 	return bySize

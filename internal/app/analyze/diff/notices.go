@@ -31,6 +31,7 @@ var (
 // The notices on the growth and its forecast.
 var (
 	sizesOverstate   = notice.Define("sizes_overstate_growth", notice.Warning, keyset.MetricMemory)
+	sizesRefuted     = notice.Define("growth_by_used_memory", notice.Warning, keyset.MetricMemory)
 	assumedRenewal   = notice.Define("ttl_renewal_assumed", notice.Warning, Full, Headroom)
 	assumedRenaming  = notice.Define("renaming_assumed", notice.Warning, Full, Headroom)
 	shortInterval    = notice.Define("short_interval", notice.Warning, Full, Headroom)
@@ -104,7 +105,10 @@ func (r *Report) compareInputs(older, newer *Reading) {
 
 // addNotices adds what qualifies the growth and the forecast.
 func (r *Report) addNotices() {
-	if r.Overstated != nil {
+	if r.Overstated != nil && r.witness != nil {
+		r.Notices.Addf(sizesRefuted, "MEMORY USAGE misjudges this server's collections, so the growth is that of used_memory, "+
+			"and that of each key pattern is rough. If the RDB file is of another server, add --replication.")
+	} else if r.Overstated != nil {
 		r.Notices.Addf(sizesOverstate, "The sizes of the keys exceed used_memory, so the tables overstate the change: they show %s%s.", r.signed(r.Growth), r.describeLeader())
 	}
 	if t := r.Trend; t != nil && t.swollen.Bytes > r.leastNotable() {
@@ -120,7 +124,7 @@ func (r *Report) addNotices() {
 	if r.LeftOut != 0 {
 		r.Notices.Addf(withinError, "A difference of %s is left out, because the errors of the readings explain it.", r.signed(r.LeftOut))
 	}
-	if r.Unplaced != 0 && len(r.Kinds) > 0 {
+	if r.Unplaced != 0 && len(r.Kinds) > 0 && !r.Notices.Has(sizesRefuted) {
 		r.Notices.Addf(unplaced, "%s are in key patterns that were counted from a sample, and in none of them beyond its error.", r.signed(r.Unplaced))
 	}
 	if r.Forecast != nil {

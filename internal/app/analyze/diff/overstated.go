@@ -8,8 +8,8 @@ import (
 )
 
 // Overstated is the growth of the keys as used_memory shows it. A report has it if their
-// sizes exceed used_memory, and have changed by notably more. The Trend, the Forecast
-// and the gates then follow used_memory.
+// sizes exceed used_memory, and have changed by notably more, or if a witness refutes them.
+// The Trend, the Forecast and the gates then follow used_memory.
 type Overstated struct {
 	OldUsedBytes float64 `json:"old_used_memory"`
 	NewUsedBytes float64 `json:"new_used_memory"`

@@ -106,7 +106,7 @@ func (r *Report) headline() []human.Line {
 	}
 	if !r.Changed {
 		text, tone := "Nothing has grown or shrunk"+within, human.Good
-		if r.sizesUnused || r.doubtedGrowth != 0 {
+		if r.sizesUnused || r.isGrowthOpen() {
 			return human.Say("The number of keys has not changed" + within + ".")
 		}
 		if r.Outside != nil {
@@ -137,9 +137,8 @@ func (r *Report) headline() []human.Line {
 
 // describeUnusedSizes says which sizes the headline leaves out, although both inputs have them.
 func (r *Report) describeUnusedSizes() []human.Line {
-	if r.doubtedGrowth != 0 {
-		return human.Say(r.signed(r.doubtedGrowth) + " in collections may be an error of MEMORY USAGE, and are left out; " +
-			"--replication tells.")
+	if r.isGrowthOpen() {
+		return human.Say("Collections may have gained a further " + r.amount(r.doubtedGrowth) + "; --replication tells.")
 	}
 	if !r.sizesUnused {
 		return nil

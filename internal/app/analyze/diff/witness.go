@@ -1,0 +1,163 @@
+package diff
+
+import (
+	"math"
+
+	"slotbench/internal/app/analyze/size"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/prefixtree"
+	"slotbench/internal/redis/rdb"
+)
+
+// witness is the change of used_memory between a dump and a server that miscounts. It confirms the
+// growth of the keys' sizes, or takes its place.
+type witness struct {
+	*miscount
+	growth float64 // without that of the tables that lead to the keys
+	// The keys have grown by between low and high, since other memory changes too.
+	low, high  float64
+	noiseBytes float64 // the part of growth that may come from reading the server
+}
+
+// By this much, used_memory may change otherwise than the sizes of the keys.
+const (
+	readerBytes = 400e3 // for each server: the reader's buffers, and 25 kB of statistics for each new command
+	driftBytes  = 64e3  // for each server
+	driftShare  = 0.01  // of all keys
+	growthShare = 0.1   // of the growth
+)
+
+// witnessOf returns nil if the sizes need no witness, or if used_memory is unknown. It also does if
+// used_memory has changed by more than a miscount explains, as it may if the dump is of another server.
+func (r *Report) witnessOf(a, b *keyset.Summary) *witness {
+	m := miscountOf(a, b)
+	servers := len(r.New.Usages)
+	sameServers := servers > 0 && servers == len(r.Old.Usages) && serverOf(a) == serverOf(b)
+	if m == nil || !sameServers || size.DoubtPending(m.server) != nil {
+		return nil
+	}
+	possible := possibleErrorOf(m.server)
+	drift := driftShare * float64(m.dump.Bytes)
+	if possible <= drift {
+		return nil
+	}
+	before, after := sumOf(r.Old.Usages), sumOf(r.New.Usages)
+	tables := (float64(b.Keys) - float64(a.Keys)) * size.OverheadOf(m.dump, false).KeyBytes
+	w := &witness{miscount: m, growth: math.Round(after.UsedBytes - before.UsedBytes - tables)}
+	w.noiseBytes = readerBytes * float64(servers)
+	margin := drift + growthShare*math.Abs(w.growth)
+	// A dump does not say whether its server had the same buffers and scripts.
+	w.low = w.growth - margin - w.noiseBytes - after.BufferBytes - after.ScriptsBytes
+	w.high = w.growth + margin + driftBytes*float64(servers) + before.BufferBytes + before.ScriptsBytes
+	if w.distance(float64(b.Bytes)-float64(a.Bytes)) > possible {
+		return nil
+	}
+	return w
+}
+
+// distance returns by how much a growth is outside of what the witness allows.
+func (w *witness) distance(growth float64) float64 { return max(w.low-growth, growth-w.high, 0) }
+
+// hearWitness sets the growth that remains in doubt, and reports whether the witness refutes the growth
+// of the kinds. If it shows that their doubted growth is real, they get it back.
+func (r *Report) hearWitness(pairs []prefixtree.Pair, a, b *keyset.Summary) (refuted bool) {
+	if r.miscount == nil {
+		return false
+	}
+	leftOut := 0.0
+	for i := range pairs {
+		leftOut += max(r.doubted(&pairs[i]), 0)
+	}
+	undercounted := max(possibleErrorOf(b)-possibleErrorOf(a), 0)
+	w := r.witness
+	if w == nil {
+		r.doubtedGrowth = max(leftOut, undercounted)
+		return false
+	}
+	missing := w.growth - r.Growth
+	switch {
+	case w.distance(r.Growth) == 0:
+		// What the sizes hint at too is not taken for noise.
+		r.doubtedGrowth = max(min(missing, leftOut+undercounted), missing-w.noiseBytes, 0)
+		return false
+	case r.Growth-w.high > r.possibleExcess(pairs): // other memory was freed, which may hide any growth
+		r.doubtedGrowth = max(leftOut, undercounted-max(r.Growth, 0))
+		return false
+	case missing < 0:
+		r.doubtedGrowth = -missing // that may be freed buffers too
+		return true
+	case leftOut > 0 && r.Growth+leftOut <= w.high:
+		r.miscount = nil
+		r.addKinds(pairs, a, b)
+		missing = w.growth - r.Growth
+	}
+	if math.Abs(missing) > growthShare*math.Abs(w.growth) {
+		return true
+	}
+	r.doubtedGrowth = max(missing, 0)
+	return false
+}
+
+// possibleExcess returns by how much a miscount may have raised the growth of the kinds.
+func (r *Report) possibleExcess(pairs []prefixtree.Pair) (bytes float64) {
+	if len(pairs) == 0 || r.miscount.serverIsOld {
+		return possibleErrorOf(r.miscount.server)
+	}
+	for i := range pairs {
+		server := &pairs[i].New
+		if _, changed := r.kind(&pairs[i]); changed && server.Type() != rdb.Stream {
+			bytes += possibleError(server.Type(), server.Keys, server.Bytes)
+		}
+	}
+	return bytes
+}
+
+// followWitness replaces the growth of the sizes with that of used_memory. What they have missed is
+// taken to go on.
+func (r *Report) followWitness() {
+	missing := r.witness.growth - r.Growth
+	r.Growth += missing
+	r.Unplaced += missing
+	r.LeftOut -= missing
+	r.Changed = true
+	r.Overstated = &Overstated{
+		OldUsedBytes: sumOf(r.Old.Usages).UsedBytes,
+		NewUsedBytes: sumOf(r.New.Usages).UsedBytes,
+		Growth:       r.Growth,
+	}
+	t := r.Trend
+	if t == nil {
+		return
+	}
+	if missing < 0 {
+		t.reduce(-missing)
+	} else {
+		t.Lasting.Bytes += min(missing, max(r.Growth, 0))
+	}
+	t.OneTimeBytes = r.Growth - t.Lasting.Bytes - t.endingBytes()
+}
+
+// holdAgainstUsedMemory adds what used_memory shows beyond the sizes of the keys.
+func (r *Report) holdAgainstUsedMemory(refuted, upgraded bool) {
+	switch {
+	case r.witness == nil:
+		r.addOutside(upgraded)
+		r.addOverstated()
+	case refuted:
+		r.followWitness()
+	case !isMiscounted(r.witness.server): // else the error of the sizes would pass for other memory
+		r.addOutside(upgraded)
+		if r.Outside != nil && r.Outside.Growth > 0 {
+			r.doubtedGrowth = max(r.doubtedGrowth-r.Outside.Growth, 0)
+		}
+	}
+}
+
+// isGrowthOpen reports whether too much growth remains in doubt for a forecast.
+func (r *Report) isGrowthOpen() bool {
+	least := max(driftBytes, driftShare*float64(r.Old.Bytes), math.Abs(r.Growth)/2)
+	if r.witness != nil {
+		least = max(least, r.witness.noiseBytes)
+	}
+	return r.Overstated == nil && r.doubtedGrowth > least
+}
