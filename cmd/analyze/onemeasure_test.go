@@ -16,7 +16,10 @@ func TestTablesFollowTheHeadline(t *testing.T) {
 	if !strings.Contains(answer, "1.800 by bytes") || !strings.Contains(answer, "| key pattern |") || strings.Contains(details, "█") {
 		t.Errorf("want the skew and the key patterns above the fold, and no bars:\n%s\n%s", answer, details)
 	}
-	for _, want := range []string{"| 900 | 90.0 % | 1.800 |", "| 15495 | 1 | 1 | 900 | 90.0 % |", "| `a` | 15495 | 1 | 900 | 90.0 % |"} {
+	if !strings.Contains(answer, "| 900 | 90.0 % | 1.800 |") {
+		t.Errorf("want the nodes above the fold:\n%s", answer)
+	}
+	for _, want := range []string{"| 15495 | 1 | 1 | 900 | 90.0 % |", "| `a` | 15495 | 1 | 900 | 90.0 % |"} {
 		if !strings.Contains(details, want) {
 			t.Errorf("the details lack %q:\n%s", want, details)
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -81,7 +82,7 @@ func TestAnExportThatWasCutShortLacksNodes(t *testing.T) {
 func TestTheReportBeginsWithTheSlotSkew(t *testing.T) {
 	const keys = "key,bytes,ops\nb,400,1\nc,100,1\na,100,8\n"
 	for flags, want := range map[string]string{
-		"":            "Slot skew: 2.000 by bytes, on node 0 of 3 (assumed): the key b.\n",
+		"":            "Slot skew: 2.000 by bytes, on node 0 of 3 (assumed), caused by the key b.\n",
 		"--by ops":    "Slot skew: 2.400 by requests, on node 2 ",
 		"--by keys":   "Slot skew: 1.000 by keys, ",
 		"--nodes 3,6": "Slot skew: 2.000 and 4.000 by bytes, on 3 and 6 assumed nodes.\n",
@@ -92,6 +93,21 @@ func TestTheReportBeginsWithTheSlotSkew(t *testing.T) {
 		if _, stdout, stderr := analyze(t, keys, strings.Fields("keys - "+flags)...); !strings.HasPrefix(stdout, want) {
 			t.Errorf("%q: got %.400q %s, want %q", flags, stdout, stderr, want)
 		}
+	}
+}
+
+// The tags {b} and {c} are on different nodes, so spreading one leaves the other.
+func TestTheSkewWithoutTagsNamesThem(t *testing.T) {
+	var keys strings.Builder
+	for pattern, count := range map[string]int{"{b}:%d\n": 900, "{c}:%d\n": 600, "user:%d\n": 1500} {
+		for i := range count {
+			fmt.Fprintf(&keys, pattern, i)
+		}
+	}
+	// Without {b}, the node of {c} has 600 + 2,400 / 6 keys, which is twice the mean.
+	want := regexp.MustCompile(`Slot skew without it: (1\.9|2\.0)\d+\. Without \{c\} as well, it would be 1\.0`)
+	if _, stdout, _ := analyze(t, keys.String(), "keys", "-", "--nodes", "6"); !want.MatchString(stdout) {
+		t.Errorf("want %s in:\n%s", want, stdout)
 	}
 }
 

@@ -115,12 +115,26 @@ func (r *Report) adviseTag(by keyset.Measure) bool {
 	}
 	share := human.Percent(report.Share(a.first.Load, by.Of(r.Keys, r.Bytes, r.Ops))) + " of the " + a.By
 	r.suggest(a.first.Name, (a.MaxOverMean-a.without)/float64(len(r.Nodes)),
-		"The hash tag %s puts %s into one slot, on node %s. Without such tags, the slot skew would be %s, not %s.",
-		a.first.Name, share, node, human.Ratio(a.without), human.Ratio(a.MaxOverMean))
+		"The hash tag %s puts %s into one slot, on node %s. Without it, the slot skew would be %s, not %s.%s",
+		a.first.Name, share, node, human.Ratio(a.withoutFirst), human.Ratio(a.MaxOverMean), a.otherTagsText())
 	if by == r.focus && len(r.ByNodes) == 0 { // the first line of the report says the rest
-		r.Advice[len(r.Advice)-1].brief = fmt.Sprintf("%s has %s. Slot skew without such tags: %s.", a.first.Name, share, human.Ratio(a.without))
+		r.Advice[len(r.Advice)-1].brief = fmt.Sprintf("%s has %s. Slot skew without it: %s.%s",
+			a.first.Name, share, human.Ratio(a.withoutFirst), a.otherTagsText())
 	}
 	return true
+}
+
+// otherTagsText returns a further sentence if the skew would be still lower without the other large hash tags.
+func (a *attributionReport) otherTagsText() string {
+	const named = 3
+	if human.Ratio(a.without) == human.Ratio(a.withoutFirst) {
+		return ""
+	}
+	tags := a.otherTags
+	if rest := len(tags) - named; rest > 0 {
+		tags = append(tags[:named:named], human.Counted(rest, "more large tag"))
+	}
+	return fmt.Sprintf(" Without %s as well, it would be %s.", human.Enumerate(tags, "and"), human.Ratio(a.without))
 }
 
 // adviseKind gives advice on the keys of one kind. allBytes is the sum over all

@@ -40,6 +40,8 @@ type attributionReport struct {
 	kind         string        // the part that Cause names; "" for none
 	first        contributor   // the key or hash tag that it names
 	without      float64       // the skew without that, or without all like it if that is lower
+	withoutFirst float64       // if that is a hash tag: the skew without it alone
+	otherTags    []string      // the hash tags like it, on any node
 }
 
 // isNotable reports whether the fullest node is far enough above the mean for

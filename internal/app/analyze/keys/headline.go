@@ -59,7 +59,11 @@ func (r *Report) skewLead() []human.Line {
 		text += " of " + r.describeSizes() + " (assumed)"
 	}
 	if a := r.attributionBy(skew.measure); a != nil {
-		text += ": " + a.causeCell().Text
+		link := ": "
+		if a.first.Name != "" { // a key or a hash tag
+			link = ", caused by "
+		}
+		text += link + a.causeCell().Text
 	}
 	return human.Say(text + ".")
 }

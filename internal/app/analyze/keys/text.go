@@ -64,7 +64,7 @@ func (r *Report) Document() *human.Document {
 			return doc
 		}
 	}
-	for i := range doc.Sections { // Markdown folds all that follows
+	for i := range doc.Sections { // Markdown folds what follows, except for the nodes
 		doc.Sections[i].Role = cmp.Or(doc.Sections[i].Role, human.Answer)
 	}
 	add(r.adviceSections()...)
@@ -85,7 +85,9 @@ func (r *Report) Document() *human.Document {
 }
 
 func (r *Report) detailSections() []human.Section {
-	all := append([]human.Section{r.nodesSection()}, r.attributionSections()...)
+	nodes := r.nodesSection()
+	nodes.Role = human.Answer // Markdown does not fold the figures behind the slot skew
+	all := append([]human.Section{nodes}, r.attributionSections()...)
 	all = append(all, r.slotsSection(), r.hottestSection())
 	return append(append(all, r.valueSections()...), r.tagsSection())
 }
