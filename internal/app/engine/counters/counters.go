@@ -193,7 +193,7 @@ func requests(c Claim, commands int64, none bool) results.Finding {
 		f.Text = fmt.Sprintf("%s requests succeeded, but the servers counted only %s commands", human.Count(c.Succeeded), human.Count(commands))
 	case !c.Open && (exceeds(commands, c.Commands, c.Commands) || exceeds(c.WithKeys, c.LoadCommands+c.LockCommands, c.LoadCommands)):
 		f.Outcome = results.Others
-		f.Text = fmt.Sprintf("%s commands ran for %s requests: other clients, or a proxy",
+		f.Text = fmt.Sprintf("%s commands ran for %s requests: other clients or a proxy added commands",
 			human.Count(commands), human.Count(c.Succeeded))
 	}
 	return f

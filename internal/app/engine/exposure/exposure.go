@@ -65,7 +65,7 @@ func (e Exposure) Risk() string {
 		text = e.longest.Warning() + " That can hit other clients in every slot that moves, and the run's own keys add to the time."
 	}
 	if e.hasAtomic {
-		return text + " --strategy atomic opens no slot."
+		return text + " --strategy atomic avoids that."
 	}
 	return text
 }
