@@ -42,7 +42,7 @@ var rowTitles = map[string]string{
 	"capacity": "peak throughput", "throughput": "throughput", "outside.throughput": "throughput outside", "during.throughput": "throughput in",
 	"p50": "p50 latency", "p99": "p99 (latency|of the whole)", "outside.p50": "p50 outside", "outside.p99": "p99 outside", "during.p99": "p99 in", "during.max": "p99 in",
 	"migration": "migration time", "migration.rate": "data rate", "pause": "(migration time|\\w* ?pause)", "skew": "slot skew", "skew.after": "slot skew",
-	"lost-writes": "(lost writes|Errors)", "memory": "server memory", "cpu": "server CPU", "hits": "hit ratio",
+	"lost-writes": "(lost writes|Errors)", "memory": "server memory", "cpu": "server CPU", "p99.9": "p99.9", "hits": "hit ratio",
 }
 
 // cellsOfCSV returns the figures of csv-table. People see no count of redirects that did not occur.

@@ -21,7 +21,6 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
-	"slotbench/results/tables"
 	"slotbench/workloads"
 )
 
@@ -80,7 +79,7 @@ open one.`,
 	cli.SetDefault(f, "arrival", "closed; poisson with --rate")
 	cli.SetDefault(f, "keys", fmt.Sprint("the workload's, but at most ", versusKeys))
 	f.Lookup("out").Usage = "`folder` of the records; a sweep that is there goes on (default: runs/TIME-sweep-NAME)"
-	offerFormats(f, output.WithTables(tables.SheetName, tables.IterationsName))
+	offerFormats(f, sweep.Formats)
 	cli.SetDefault(f, "format", output.Table)
 	cli.Hide(f, "details") // the report has all figures anyway
 	return cmd
@@ -93,7 +92,7 @@ func (o *sweepCommand) run(cmd *cobra.Command, args []string) error {
 	o.options.CommandLine = o.commandLine
 	o.sweep.Parse = func(command []string) (*sweep.Experiment, error) { return parseSweep(cmd.Context(), command) }
 	format := cmp.Or(o.format, output.Table)
-	if err := errors.Join(checkFormat(format, output.WithTables(tables.SheetName, tables.IterationsName)...), o.describe(cmd.Flags(), args)); err != nil {
+	if err := errors.Join(checkFormat(format, sweep.Formats...), o.describe(cmd.Flags(), args)); err != nil {
 		return err
 	}
 	if o.takeSweep != nil {

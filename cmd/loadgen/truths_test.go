@@ -42,6 +42,9 @@ const (
 // ofA holds the cells that say what was measured.
 const ofA = "target=reference product=fake version=1 workload=uniform "
 
+// ofFewKeys holds the cells that say what fewKeys sends.
+const ofFewKeys = "keys=300 value_bytes=100 mix=90+%+GET,+10+%+SET "
+
 // noIterationsDuring holds the cells that stay empty without an event, or without iterations.
 const noIterationsDuring = "iteration_p99_during_us= iteration_max_during_us= "
 
@@ -53,7 +56,8 @@ var truths = []truth{
 				"bounds=throughput_ops_per_s:chosen+throughput_outside_ops_per_s:chosen verdict_reasons= connections=50 limited_by=server",
 			gates: "900 < throughput < 1100, 900 < capacity < 1100, 950us < cpu < 1050us, 55kB < memory < 65kB, 190B < memory.key < 210B"},
 		{line: runLine + "--arrival constant --label k=v", loads: openLoop,
-			want:  ofA + "labels=k=v failure= throughput_ops_per_s=400 requests=800 p50_us=1000 max_us=1000 verdict=VALID",
+			want: ofA + "labels=k=v failure= throughput_ops_per_s=400 requests=800 p50_us=1000 max_us=1000 verdict=VALID " +
+				ofFewKeys + "pipeline=1 mean_us=1000 cpu_per_op_us=1000 memory_bytes=60000",
 			gates: "380 < throughput < 420, 790 < requests < 810, 0.9ms < mean < 1.1ms"},
 		{line: runLine, loads: closedLoops,
 			want:  "throughput_ops_per_s=1000 target_rate_ops_per_s= verdict=VALID notices=",
@@ -67,6 +71,7 @@ var truths = []truth{
 				"p99_us=16000|32000 memory_bytes=60000 peak_ops_per_s= bounds= verdict_reasons= connections=2 limited_by=server gate_outcome=|broken " +
 				"system=old|new nodes=1 replicas=0 method= moved_bytes= checked_keys= pause_ms= pause_resolution_ms= failure= hit_share=1 " +
 				"p50_outside_us=12000|24000 p99_outside_us=16000|32000 p999_us=16000|32000 max_us=16000|32000 duration_s=2..2.2 requests=2000..11000 target_rate_ops_per_s= " +
+				ofFewKeys + "pipeline=8 mean_us=12500|25000 cpu_per_op_us=1000|2000 " +
 				"throughput_ops_per_s=1000|500 metric=throughput change_ratio=|0.5 outcome=|worse verdict=VALID",
 			gates: "-55% < throughput < -45%, 1.9ms < cpu < 2.1ms"},
 		{line: runLine + sysB + " --vs " + sysA + " --runs 1 --arrival constant --format csv-runs",
@@ -94,6 +99,7 @@ var truths = []truth{
 			want: "p50_us=20100|10100 throughput_ops_per_s=370..410|185..205"},
 		{line: sweepLine + "-c 2 --vary pipeline=1,4",
 			want: ofA + "name=reference setting=pipeline setting_value=1|4 second_setting= second_value= unit=ops_per_s " +
+				ofFewKeys + "pipeline=1|4 mean_us=20200 p999_us=20400 " +
 				"throughput_ops_per_s=100|395 step_ratio=|4 memory_bytes=60000 verdict=VALID notices="},
 		{line: searchLine + "-c 2 -P 8 --slo p90<25ms",
 			want: ofA + "name=reference slo=p90<25ms connections=2 pipeline=8 " +
@@ -346,7 +352,7 @@ var truths = []truth{
 	}},
 	{"freeze", systems{sysA: {limit(500), stall(3*time.Second, 1800*ms)}}, []reading{
 		{line: runLine + "--duration 8s --rate 0 -c 4 --gate p99<300ms --cannot-tell-exit 4", exit: 4,
-			want: "p99_us=8000 notices=closed_loop_stalled bounds=p99_us:at_least+p99_outside_us:at_least"},
+			want: "p99_us=8000 notices=closed_loop_stalled bounds=p99_us:at_least+p99_outside_us:at_least+mean_us:at_least"},
 		{line: runLine + "--duration 8s --rate 0 -c 4", gates: "7ms < p50 < 9ms"},
 	}},
 	{"no pause", systems{}, []reading{

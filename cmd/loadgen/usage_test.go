@@ -251,7 +251,7 @@ func TestHelpText(t *testing.T) {
 		wants []string
 	}{
 		{"--help", 45, []string{"loadgen redis://HOST:PORT", "versus local:redis local:valkey", "Studies: ", "workloads", "report", "up, ", "--help-all"}},
-		{"run --help", 90, []string{"System:", "--rate", "--runs", "--gate", "--help-all"}},
+		{"run --help", 92, []string{"System:", "--rate", "--runs", "--gate", "--help-all"}},
 		{"capacity --help", 90, []string{"Options:", "--target"}},
 		{"copy --help", 80, []string{"csv-summary", "A repeated copy deletes"}},
 		{"--help-all", 500, []string{"totals", "gossip  ", "--tls-ca"}},

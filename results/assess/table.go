@@ -47,3 +47,10 @@ func Appended() []*Metric { return lists.Where(Metrics, (*Metric).IsAppended) }
 
 // IsAppended reports whether the metric is one of Appended.
 func (m *Metric) IsAppended() bool { return m.Place != NoRow && !slices.Contains(storedOrder, m.Name) }
+
+// The metrics that people publish next to the throughput. Every comparison and sweep shows them
+// for the whole run, whether or not it judges them.
+var (
+	PublishedLatencies = []string{"mean", "p50", "p99", "p99.9"}
+	Published          = slices.Concat(PublishedLatencies, []string{"cpu", "memory"})
+)

@@ -22,6 +22,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/heads"
+	"slotbench/results/tables"
 )
 
 // Run holds the record of a run, and the path from which it was read.
@@ -112,6 +113,10 @@ type Summary struct {
 	results.RunCounts
 	// PauseResolution is that of the median run, in milliseconds. It is nil if no run has a pause.
 	PauseResolution *float64 `json:"pause_resolution_ms,omitempty"`
+	// Pipeline, Keys and ValueBytes describe the load of the first run. They are 0 if unknown.
+	Pipeline   int     `json:"pipeline,omitempty"`
+	Keys       int64   `json:"keys,omitempty"`
+	ValueBytes float64 `json:"value_bytes,omitempty"`
 
 	runs     []Run
 	assessed assess.Runs
@@ -252,6 +257,9 @@ func (c *Comparison) describedMetrics(primary *Metric) (described []*Metric) {
 			described = append(described, knownMetric(m.Name))
 		}
 	}
+	if primary.Name != "mean" {
+		described = append(described, knownMetric("mean"))
+	}
 	return described
 }
 
@@ -301,6 +309,9 @@ func summarise(side Side) (Summary, error) {
 	s.PauseResolution = lists.MedianOf(s.Records(), assess.PauseResolution)
 	rec := s.runs[0].Record
 	s.Target = rec.Config.Target
+	s.Pipeline = rec.Config.Pipeline
+	s.Keys = tables.KeyCount(rec)
+	s.ValueBytes = rec.Config.ValueBytes
 	nodes := human.Counted(rec.NodesAtStart(), "node") + product.ThreadsIn(rec.Target.Settings).Suffix()
 	s.Product = strings.TrimSpace(fmt.Sprintf("%s %s (%s, %s)", rec.Target.Product, rec.Target.Version, rec.Target.Mode, nodes))
 	return s, nil

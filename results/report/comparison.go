@@ -56,11 +56,14 @@ func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) 
 				return comparisonTables(h)
 			case human.OnPage:
 				return comparisonPage(h, slices.DeleteFunc(slices.Clone(sides), func(s compare.Side) bool { return c.Side(s.Name) == nil }), o)
+			case human.InMarkdown, human.InMarkdownFiles:
+				return h.explain(comparisonDocument(h.named(), h, o))
 			}
 			return comparisonDocument(h.named(), h, o)
 		},
 		Exports: []output.Export{
 			{Format: FormatCSV, File: "comparison.csv", Write: func(w io.Writer) error { return comparisonCSV(w, c) }},
+			{Format: FormatOps, Write: func(w io.Writer) error { return comparisonHeadline(c).operationsCSV(w) }},
 			{Format: FormatJSON, Write: func(w io.Writer) error { return writeJSON(w, "comparison", c) }},
 			{Format: FormatBenchstat, Write: c.Benchstat},
 		},
@@ -108,8 +111,9 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: h.conclusions(c)}}
 	doc.Sections = append(doc.Sections, gate.Section(c.Gates), h.iterationsSection())
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
+	doc.Sections = append(doc.Sections, h.byCommand(human.Answer)...)
 	if len(c.Against) == 0 {
-		doc.Sections = append(doc.Sections, singleSideSection(&c.Sides[0]))
+		doc.Sections = append(doc.Sections, singleSideSection(c, &c.Sides[0]))
 	}
 	for i := range c.Against {
 		s := changesSection(c, &c.Against[i], &c.Sides[0], &c.Sides[1+i], o)
@@ -142,11 +146,16 @@ func verdictsText(verdicts map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
+// listedFigures returns the figures of a side that have a row in the lists of metrics. The mean is
+// a column of the summary instead, since scripts rely on the rows of these lists.
+func listedFigures(c *compare.Comparison, side *compare.Summary) []compare.Figure {
+	return lists.Where(side.Figures, func(f compare.Figure) bool { return f.Metric != "mean" || f.Metric == c.Primary })
+}
+
 // singleSideSection describes how the runs of a single side scatter.
-func singleSideSection(side *compare.Summary) human.Section {
+func singleSideSection(c *compare.Comparison, side *compare.Summary) human.Section {
 	t := human.NewTable("", "center", "95 % interval", "min", "max").Named("metrics")
-	for i := range side.Figures {
-		f := &side.Figures[i]
+	for _, f := range listedFigures(c, side) {
 		interval := human.None
 		if f.Interval != nil {
 			interval = gate.Format(f.Interval.Low, f.Unit) + " … " + gate.Format(f.Interval.High, f.Unit)
@@ -154,7 +163,7 @@ func singleSideSection(side *compare.Summary) human.Section {
 		format := func(x float64) string { return gate.Format(x, f.Unit) }
 		low, high := tables.Bounds(f.Interval)
 		t.Put(human.Shown(metricTitle(f.Metric)).With("name", side.Name).With("metric", f.Metric).With("unit", gate.UnitName(f.Unit)),
-			human.Shown(centerText(f)).With("value", f.Center), human.Shown(interval).With("low", low).With("high", high),
+			human.Shown(centerText(&f)).With("value", f.Center), human.Shown(interval).With("low", low).With("high", high),
 			human.Value("min", slices.Min(f.Values), format), human.Value("max", slices.Max(f.Values), format).With("lower_bound", f.LowerBound))
 	}
 	return human.Section{Title: human.Counted(side.Runs, "run"), Table: t}

@@ -33,7 +33,7 @@ func ComparisonHTML(w io.Writer, c *compare.Comparison, sides []compare.Side, o 
 // an overview, and the pictures.
 func comparisonPage(h *headline, sides []compare.Side, o Options) *human.Document {
 	c := h.named()
-	doc := comparisonDocument(c, h, o)
+	doc := h.explain(comparisonDocument(c, h, o))
 	for i := range c.Against {
 		doc.Section(pairSection(i)).Pictures = intervalPictures(c, i)
 	}

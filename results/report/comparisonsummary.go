@@ -19,7 +19,7 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	if o.Width <= 0 || o.Width > summaryWidth {
 		o.Width = summaryWidth
 	}
-	h := comparisonHeadline(c)
+	h := comparisonHeadline(c).within(withoutPublished)
 	c = h.named()
 	among := amongSection(c)
 	among.Role = human.Detail
@@ -32,7 +32,12 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 		return !slices.ContainsFunc(conclusions, func(l human.Line) bool { return strings.Contains(l.Text, n.Text) })
 	})
 	return writeScreen(w, warnings, o, func(room squeeze) *human.Document {
-		answer := []human.Section{h.section(o.Width, room), h.hints(), {Gap: true, Notes: conclusions}, gate.Section(c.Gates)}
-		return &human.Document{Sections: slices.Concat(answer, departuresOfSides(c, true), []human.Section{among}), Closing: closing}
+		table := h.within(room)
+		answer := []human.Section{table.section(o.Width, room), h.hints(), {Gap: true, Notes: conclusions}, gate.Section(c.Gates)}
+		sections := slices.Concat(answer, departuresOfSides(c, true), []human.Section{among})
+		if room < withoutByCommand {
+			sections = append(sections, table.byCommand(human.Body)...)
+		}
+		return &human.Document{Sections: sections, Closing: closing}
 	})
 }

@@ -30,7 +30,7 @@ func comparisonTables(h *headline) *human.Document {
 		runs.Data = lists.Map(runs.Data, func(row []human.Field) []human.Field { return append(human.Text("name", side.Name).Fields, row...) })
 		doc.Sections = append(doc.Sections, human.Section{Table: runs})
 		if len(c.Against) > 0 {
-			doc.Sections = append(doc.Sections, singleSideSection(side))
+			doc.Sections = append(doc.Sections, singleSideSection(c, side))
 		}
 	}
 	for _, p := range c.Among {

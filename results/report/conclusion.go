@@ -14,6 +14,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -61,7 +62,7 @@ func withoutMisleading(c *compare.Comparison, p compare.Pair) *compare.Pair {
 func whyMisleading(change compare.Change, a, b *results.Record) string {
 	switch unit := assess.Named(change.Metric).Unit; {
 	case unit == gate.PerSecond || unit == gate.CPUMicros:
-		if x, y := keysPerRequest(a), keysPerRequest(b); max(x/y, y/x) > compare.LeastDifference {
+		if x, y := sent.KeysPerRequest(a), sent.KeysPerRequest(b); max(x/y, y/x) > compare.LeastDifference {
 			return fmt.Sprintf("the loads name %.4g against %.4g keys a request", y, x)
 		}
 	case unit != gate.Bytes || change.Primary:
@@ -69,7 +70,7 @@ func whyMisleading(change compare.Change, a, b *results.Record) string {
 		return "it includes the empty process"
 	case clientsAndPipeline(a) != clientsAndPipeline(b):
 		return "it includes the buffers of other connections or pipelines"
-	case mayGrowWithSpeed(a) || mayGrowWithSpeed(b):
+	case sent.MayGrowWithSpeed(a) || sent.MayGrowWithSpeed(b):
 		return "the faster system may have been sent more data"
 	case math.Abs(gainedPerNode(a)*(change.Ratio-1)) < idleGrowthBytes:
 		return "with so few --keys, buffers may explain it"
@@ -102,7 +103,7 @@ func (h *headline) differences(p *compare.Pair) (all []*compare.Change) {
 	}
 	for _, r := range h.rows {
 		change := p.Change(r.metric)
-		if !differs(change) || change.Primary {
+		if !differs(change) || change.Primary || r.kind == publishedRow {
 			continue
 		}
 		said := slices.ContainsFunc(all, func(named *compare.Change) bool {

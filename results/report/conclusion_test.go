@@ -76,7 +76,7 @@ func TestALowScreenKeepsTheRowsOfTheConclusion(t *testing.T) {
 	if text := screen.String(); !strings.Contains(text, "\n service p90 ") || strings.Contains(text, "service p99") {
 		t.Errorf("want only the service p90 in:\n%s", text)
 	}
-	if want := ",footnotes,service_p90_us,service_p99_us\n"; !strings.Contains(sheet.String(), want) {
+	if want := ",footnotes,service_p90_us,service_p99_us,p999_us,"; !strings.Contains(sheet.String(), want) {
 		t.Errorf("want %q in:\n%s", want, &sheet)
 	}
 }
@@ -130,7 +130,7 @@ func TestConclusionOnMemory(t *testing.T) {
 		if got := h.conclusions(c)[0].Text; regexp.MustCompile(`server memory|process growth per key`).FindString(got) != test.want {
 			t.Errorf("%s: want %q as the memory in %q", name, test.want, got)
 		}
-		if !hasRow(h.rows, "memory.key") || hasRow(h.rows, "memory") != (test.primary == "memory") {
+		if !hasRow(h.rows, "memory.key") || hasRow(h.within(withoutPublished).rows, "memory") != (test.primary == "memory") {
 			t.Errorf("%s: wrong rows: %q", name, headlineLines(h))
 		}
 		var sheet strings.Builder

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/bycommand"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -40,9 +41,12 @@ func NodesCSV(w io.Writer, records ...*results.Record) error {
 }
 
 // OperationsCSV writes a header and one line for each operation, in the same
-// form as EventsCSV.
+// form as EventsCSV. Each line ends with the system and its load.
 func OperationsCSV(w io.Writer, records ...*results.Record) error {
-	return linesCSV(w, records, func(rec *results.Record) []results.Operation { return rec.Operations })
+	if len(records) == 0 {
+		return bycommand.CSV(w, nil)
+	}
+	return runsHeadline(records).operationsCSV(w)
 }
 
 // linesCSV writes a line for each element of a list in the records.
@@ -138,7 +142,7 @@ func comparisonCSV(w io.Writer, c *compare.Comparison) error {
 		}
 	}
 	if len(c.Sides) == 1 {
-		for _, f := range c.Sides[0].Figures {
+		for _, f := range listedFigures(c, &c.Sides[0]) {
 			add(&compare.Change{Metric: f.Metric, Primary: f.Metric == c.Primary}, &c.Sides[0], &compare.Summary{})
 		}
 	}

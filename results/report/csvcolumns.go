@@ -30,11 +30,10 @@ var recordColumns = &output.Columns{
 		},
 	},
 	Order: map[reflect.Type][]string{
-		reflect.TypeFor[results.Record]():    columnsOf("runs"),
-		reflect.TypeFor[results.Operation](): columnsOf("operations"),
-		reflect.TypeFor[results.Event]():     columnsOf("events"),
-		reflect.TypeFor[results.Node]():      columnsOf("nodes"),
-		reflect.TypeFor[results.Interval]():  columnsOf("intervals"),
+		reflect.TypeFor[results.Record]():   columnsOf("runs"),
+		reflect.TypeFor[results.Event]():    columnsOf("events"),
+		reflect.TypeFor[results.Node]():     columnsOf("nodes"),
+		reflect.TypeFor[results.Interval](): columnsOf("intervals"),
 	},
 }
 

@@ -185,7 +185,7 @@ func runStallMarks(rec *results.Record) []plot.Rule {
 		return isNoise || (isLong(rec) && s.Cause == results.CauseLoadGenerator) // over hours, some delays of the load generator are certain
 	})
 	return lists.Map(StallMarks(&marked), func(mark plot.Rule) plot.Rule {
-		mark.Name = ""
+		mark.Name = "stall" // which tells it from the band of an event
 		return mark
 	})
 }

@@ -17,6 +17,7 @@ import (
 //
 //	headline.go            the data: systems, rows and cells
 //	headlinerows.go        which rows there are
+//	headlinepublished.go   the rows that are shown and not judged, also those by command
 //	headlinenotes.go       footnotes, and the warnings that they replace
 //	headlineconditions.go  the lines above the table
 //	headlineremarks.go     what a single system says next to its figures
@@ -28,6 +29,8 @@ type headline struct {
 	columns    []*column           // the systems that have figures
 	comparison *compare.Comparison // nil: each column is one run
 	inSheet    bool                // CSV has no remarks, so every figure gets a row
+
+	withoutPublished bool // the screen has no room for a publishedRow
 
 	heads     []heads.Head // of the columns, and of the systems without a result
 	rows      []row
@@ -57,9 +60,10 @@ type row struct {
 type rowKind int
 
 const (
-	mainRow    rowKind = iota + 1 // throughput, p99, migration time or slot skew
-	verdictRow                    // it says that a system has no result
-	worseRow                      // it is only there because a system is worse in it
+	mainRow      rowKind = iota + 1 // throughput, p99, migration time or slot skew
+	verdictRow                      // it says that a system has no result
+	worseRow                        // it is only there because a system is worse in it
+	publishedRow                    // it is only shown, and no conclusion names it
 )
 
 func (r row) isEmpty() bool {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -21,7 +21,7 @@ import (
 type trait func(*results.Record) string
 
 var (
-	workloadTraits = []trait{func(rec *results.Record) string { return rec.Name }, mixText, keysText, aliveText, popularityText, valuesText}
+	workloadTraits = []trait{func(rec *results.Record) string { return rec.Name }, sent.Mix, sent.Keys, sent.Alive, sent.Popularity, sent.Values}
 	cpuTraits      = []trait{tables.CPUs, tables.Placement}
 )
 
@@ -29,7 +29,7 @@ var (
 func (h *headline) conditions(room squeeze) []human.Line {
 	traits := append(slices.Clone(workloadTraits), clientsAndPipeline, givenRateText)
 	if h.columns[0].brief {
-		traits = []trait{workloadTraits[0], mixText, keysText, aliveText, clientsAndPipeline}
+		traits = []trait{sent.Mix, sent.Keys, sent.Alive, sent.Values, clientsAndPipeline}
 	}
 	load := "Load: " + cmp.Or(h.sharedText(traits...), human.None)
 	if h.all(closedLoop) && !h.isOneRun() { // whose remark says it
@@ -41,6 +41,9 @@ func (h *headline) conditions(room squeeze) []human.Line {
 		load = clauses(load, human.Counted(c.Sides[0].Runs, "run"))
 	default:
 		load = clauses(load, runsText(c))
+	}
+	if !h.columns[0].brief && room < withoutCommands {
+		load = clauses(load, h.durationText())
 	}
 	labelled := func(label, text string) string {
 		if text == "" {
@@ -54,6 +57,18 @@ func (h *headline) conditions(room squeeze) []human.Line {
 		lines = append(lines, human.Say(upperFirst(second))...)
 	}
 	return lines
+}
+
+// durationText says for how long the load was measured, or returns "".
+func (h *headline) durationText() string {
+	switch duration := sent.Duration(h.records()...); {
+	case duration == "":
+		return ""
+	case len(h.records()) == 1:
+		return "measured for " + duration
+	default:
+		return "measured for " + duration + " per run"
+	}
 }
 
 // sharedText lists the traits that all systems have in common.
@@ -107,97 +122,6 @@ func (h *headline) rateChoice() string {
 		return "rate chosen from " + peak
 	}
 	return fmt.Sprintf("rate: %.0f %% of %s", 100*h.columns[0].first().Config.RatePerSec/lowest, peak)
-}
-
-// mixedCommands is the number of commands that the load line names.
-const mixedCommands = 3
-
-// mixText returns the shares of the commands in the workload, or those that a replay sent.
-func mixText(rec *results.Record) string {
-	weights := map[string]float64{}
-	for _, r := range requestsOf(rec) {
-		if r.ownClients { // their speed decides the mix
-			return sentMixText(rec)
-		}
-		command, _ := r.fields["command"].(string)
-		verb, _, _ := strings.Cut(command, " ")
-		weights[cmp.Or(strings.ToUpper(verb), r.name, "transaction")] += r.weight
-	}
-	if len(weights) == 0 {
-		return sentMixText(rec)
-	}
-	return sharesText(weights)
-}
-
-func sentMixText(rec *results.Record) string {
-	requests := map[string]float64{}
-	for _, op := range rec.Operations {
-		requests[op.Name] += float64(op.Requests)
-	}
-	return sharesText(requests)
-}
-
-func sharesText(weights map[string]float64) string {
-	maps.DeleteFunc(weights, func(_ string, weight float64) bool { return weight <= 0 })
-	names := slices.SortedFunc(maps.Keys(weights), func(a, b string) int { return cmp.Or(cmp.Compare(weights[b], weights[a]), cmp.Compare(a, b)) })
-	total := lists.Sum(slices.Collect(maps.Values(weights)))
-	parts := lists.Map(names[:min(mixedCommands, len(names))], func(name string) string {
-		return fmt.Sprintf("%.3g %% %s", math.Round(1000*weights[name]/total)/10, name)
-	})
-	if len(names) > mixedCommands {
-		parts = append(parts, human.Counted(len(names)-mixedCommands, "more command"))
-	}
-	return strings.Join(parts, ", ")
-}
-
-// valuesText returns the size of the values: the mean, unless the workload has a single size.
-func valuesText(rec *results.Record) string {
-	if rec.Config.ValueBytes <= 0 {
-		return ""
-	}
-	size := human.Bytes(math.Round(rec.Config.ValueBytes))
-	load, _ := compare.Properties(rec)
-	var sizes []string
-	for path, value := range load {
-		if strings.HasSuffix(path, "value_size") && !slices.Contains(sizes, value) {
-			sizes = append(sizes, value)
-		}
-	}
-	families, _ := rec.Config.Workload["families"].([]any)
-	differs := slices.ContainsFunc(families, func(item any) bool { // by the default size, or as a counter
-		family, _ := item.(map[string]any)
-		return family["counter"] == true || (len(sizes) > 0 && family["value_size"] == nil && load["value_size"] == "")
-	})
-	if (differs && len(families) > 1) || len(sizes) > 1 || strings.ContainsAny(strings.Join(sizes, ""), "-:, ") {
-		return "mean value " + size
-	}
-	return "values of " + size
-}
-
-func aliveText(rec *results.Record) string {
-	if rec.KeysAtStart == nil {
-		return ""
-	}
-	return human.Count(*rec.KeysAtStart) + " alive at the start"
-}
-
-func keysText(rec *results.Record) string {
-	if keys := *cmp.Or(rec.ReachableKeys, &rec.Config.Keys); keys > 0 && rec.Replay == nil { // a trace has its own keys
-		return human.Counted(keys, "key")
-	}
-	return ""
-}
-
-func popularityText(rec *results.Record) string {
-	popularity, _ := rec.Config.Workload["popularity"].(map[string]any)
-	kind, _ := popularity["kind"].(string)
-	if exponent, has := popularity["exponent"]; has {
-		return fmt.Sprint(kind, " ", exponent)
-	}
-	if kind == rec.Name {
-		return ""
-	}
-	return kind
 }
 
 func givenRateText(rec *results.Record) string {

@@ -124,7 +124,7 @@ func (h *headline) realMoveHint() []human.Line {
 	if slices.ContainsFunc(h.records(), func(rec *results.Record) bool { return slices.ContainsFunc(rec.GivenFlags(), allowsData) }) {
 		words = append(words, "--allow-data")
 	}
-	return []human.Line{hint("To time a real move", words)}
+	return []human.Line{hint("To time a larger migration", words)}
 }
 
 // rateLimits returns the flags with which the user has spared an existing server. A hint that

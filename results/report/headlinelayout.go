@@ -10,8 +10,11 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/heads"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -20,12 +23,22 @@ func (h headline) sheet() human.Section {
 	h.inSheet = true
 	table := h.filled()
 	sheet := tables.Sheet(lists.Map(table.heads, func(head heads.Head) tables.SheetRow { return tables.SheetRow{Name: head.String()} }))
-	for _, r := range table.rows {
-		for i, c := range r.cells {
-			for _, v := range c.values {
-				v.Added = v.Added || r.kind == worseRow
-				sheet.Put(i, v, lists.Map(c.marks, func(f *footnote) string { return string(f.code) })...)
+	putRows := func(published bool, put func(int, human.Field, ...string)) {
+		for _, r := range lists.Where(table.rows, func(r row) bool { return (r.kind == publishedRow) == published }) {
+			for i, c := range r.cells {
+				for _, v := range c.values {
+					v.Added = v.Added || r.kind == worseRow
+					put(i, v, lists.Map(c.marks, func(f *footnote) string { return string(f.code) })...)
+				}
 			}
+		}
+	}
+	putRows(false, sheet.Put)
+	putRows(true, sheet.Supplement)
+	for _, c := range table.columns {
+		at := slices.IndexFunc(sheet, func(r tables.SheetRow) bool { return r.Name == c.head.String() })
+		for _, v := range sent.Fields(c.first()) {
+			sheet.Supplement(at, v)
 		}
 	}
 	return sheet.Section()
@@ -48,6 +61,7 @@ func (h *headline) section(width int, room squeeze) human.Section {
 	grid := append([][]string{append([]string{""}, lists.Map(h.heads, title)...)}, gridOf(texts)...)
 	switch {
 	case h.hasRemarks():
+		grid[0][1] = h.columns[0].soleTitle()
 		if width > 0 { // the remarks need the room
 			s.Lead = slices.Insert(s.Lead, 0, human.Line{Text: grid[0][1], Tone: human.Strong})
 			grid[0][1] = ""
@@ -109,6 +123,21 @@ func title(h heads.Head) string {
 	h.Method = ""
 	return h.String()
 }
+
+// soleTitle returns the title of the only system. A summary has the workload and its duration
+// there, since its load line is full.
+func (c *column) soleTitle() string {
+	head, rec := c.head, c.first()
+	if isReference(rec) {
+		head.Facts = append([]string{"built-in server"}, head.Facts...)
+	}
+	if !c.brief {
+		return title(head)
+	}
+	return listed([]string{title(head) + ", workload " + rec.Name, sent.Duration(rec)}, " for ")
+}
+
+func isReference(rec *results.Record) bool { return rec.Target.Product == referenceProduct }
 
 // textRow is a row as people see it.
 type textRow struct {
@@ -279,7 +308,34 @@ func (h *headline) changesLegend(rows []textRow) []human.Line {
 
 // hints returns what follows the table if there is room: the meaning of the skew, and commands that measure more.
 func (h *headline) hints() human.Section {
-	var legend []human.Line
+	return human.Section{ID: tables.HintsID, Role: human.Detail, Notes: append(h.skewLegend(), h.commandHints()...)}
+}
+
+func (h *headline) commandHints() []human.Line {
+	return slices.Concat(h.migrateHint(), h.atomicHint(), h.realMoveHint())
+}
+
+// explain puts the legends right below the table of a document that may be forwarded to
+// somebody who does not know loadgen. Markdown would fold them away with the hints.
+func (h *headline) explain(doc *human.Document) *human.Document {
+	var terms []string
+	if !h.hasRemarks() && slices.ContainsFunc(h.records(), isReference) {
+		terms = append(terms, `"reference" is the server that is built into slotbench.`)
+	}
+	if hasRow(h.rows, "cpu") {
+		terms = append(terms, assess.Named("cpu").Meaning)
+	}
+	if hasRow(h.rows, "memory") {
+		terms = append(terms, "Server memory is the resident memory of all primaries at the end of a run.")
+	}
+	terms = append(terms, "The verdict says whether the measurement can be trusted; it does not rate the server.")
+	table := doc.Section(tables.HeadlineID)
+	table.Notes = slices.Concat(table.Notes, h.skewLegend(), human.Say(strings.Join(terms, " ")))
+	doc.Section(tables.HintsID).Notes = h.commandHints()
+	return doc
+}
+
+func (h *headline) skewLegend() (legend []human.Line) {
 	switch {
 	case h.isOneRun() || !slices.ContainsFunc(h.rows, func(r row) bool { return r.metric == "skew" }):
 	case slices.ContainsFunc(h.columns, (*column).skewChanged):
@@ -290,7 +346,7 @@ func (h *headline) hints() human.Section {
 	if slices.ContainsFunc(h.records(), skewIsNotTheUsers) {
 		legend = append(legend, human.Say(generatedSkewText)...)
 	}
-	return human.Section{ID: tables.HintsID, Role: human.Detail, Notes: slices.Concat(legend, h.migrateHint(), h.atomicHint(), h.realMoveHint())}
+	return legend
 }
 
 func transposed(grid [][]string) [][]string {

@@ -13,6 +13,7 @@ import (
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/heads"
+	"slotbench/results/sent"
 )
 
 func typed(line string) *results.Record {
@@ -130,13 +131,13 @@ func TestCommandsTableListsTheBusiest(t *testing.T) {
 	}
 }
 
-func TestChartsLabelOnlyEvents(t *testing.T) {
+func TestChartsTellStallsFromEvents(t *testing.T) {
 	rec := migrated()
 	rec.Diagnosis = &results.Diagnosis{Stalls: []results.Stall{
 		{AtSeconds: 1, Millis: 30, Cause: results.CauseFrozen, Label: "no CPU"}, {AtSeconds: 2, Millis: 30, Cause: results.CauseFork, Label: "fork"},
 	}}
-	if got := runStallMarks(rec); len(got) != 1 || got[0].Name != "" || !strings.Contains(got[0].Note, "fork") {
-		t.Errorf("got %+v, want only the fork, without a label", got)
+	if got := runStallMarks(rec); len(got) != 1 || got[0].Name != "stall" || !strings.Contains(got[0].Note, "fork") {
+		t.Errorf("got %+v, want only the fork, labelled as a stall", got)
 	}
 }
 
@@ -159,7 +160,7 @@ func TestMixCountsEachStepAsARequest(t *testing.T) {
 		map[string]any{"name": "open", "steps": []any{command("HGETALL"), command("HGETALL {key}")}},
 		map[string]any{"name": "pay", "transaction": true, "steps": []any{command("HSET"), command("EXPIRE")}},
 	}}}}
-	if got, want := mixText(rec), "40 % GET, 40 % HGETALL, 20 % pay"; got != want {
+	if got, want := sent.Mix(rec), "40 % GET, 40 % HGETALL, 20 % pay"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -125,7 +125,7 @@ func (h *headline) screenNotices(all notice.List) notice.List {
 	})
 }
 
-// concerns reports whether people need a notice below the table. Single runs have no row for memory, and
+// concerns reports whether people need a notice below the table. Single runs have no row for memory per key, and
 // their cells show which systems migrated, and how.
 func (h *headline) concerns(n notice.Notice) bool {
 	singleRuns := h.comparison != nil && isSingleRuns(h.comparison)

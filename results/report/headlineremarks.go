@@ -36,7 +36,7 @@ func (c *column) remark(metric string) string {
 	case metric == "lost-writes" && outage != nil && c.figure(metric).Kind != assess.AtLeast:
 		return writesText(outage)
 	case metric == "capacity":
-		return clauses(c.limitText(), c.spreadText())
+		return c.peakText()
 	case metric == "outside.throughput":
 		return clauses(c.remark("throughput"), "whole run: "+c.figure("throughput").String())
 	case metric == "throughput" && closedLoop(rec):
@@ -45,9 +45,13 @@ func (c *column) remark(metric string) string {
 		return "of a mean target rate of " + human.Ops(rec.Pacing.OfferedPerSec)
 	case metric == "throughput" && hasTargetRate(rec):
 		return "of a target rate of " + human.Ops(rec.Config.RatePerSec)
-	case metric == "outside.p99" && !c.brief:
+	case metric == "outside.p99" && c.brief:
+		return "whole run: p99 " + c.figure("p99").String() + ", max " + c.figure("max").String()
+	case metric == "outside.p99":
 		return "whole run: p99 " + c.figure("p99").String() + ", " + c.tailText()
-	case metric == "p50", metric == "outside.p50":
+	case metric == "outside.p50": // its title has no room for the word
+		return strings.TrimSpace("latency " + c.latencyLoadText())
+	case metric == "p50":
 		return c.latencyLoadText()
 	case metric == "p99":
 		return c.tailText()
@@ -94,10 +98,26 @@ func (c *column) unpaced() assess.Figure {
 
 // limitText returns the traffic at that throughput, and its limit.
 func (c *column) limitText() string {
+	return clauses(c.trafficText(), c.limitedBy())
+}
+
+func (c *column) limitedBy() string {
 	if c.limit() == "" {
-		return c.trafficText()
+		return ""
 	}
-	return clauses(c.trafficText(), "limited by "+c.limit())
+	return "limited by " + c.limit()
+}
+
+// peakText returns the remark on the peak. A summary has room for its traffic or for its range,
+// and the traffic matters only where a network may be the limit.
+func (c *column) peakText() string {
+	switch {
+	case !c.brief:
+		return clauses(c.limitText(), c.spreadText())
+	case c.first().Target.Launched && c.spreadText() != "":
+		return clauses(c.limitedBy(), c.spreadText())
+	}
+	return c.limitText()
 }
 
 // limit says what limited that throughput. It returns "" if the runs disagree, or a footnote doubts the figure.
@@ -124,7 +144,7 @@ func (c *column) trafficText() string {
 // spreadText says how far the probe of another run may differ, if that is known.
 func (c *column) spreadText() string {
 	p := c.first().Probe
-	if c.brief || p.HighPerSec == 0 {
+	if p.HighPerSec == 0 {
 		return ""
 	}
 	digits := peakDigits(p)

@@ -62,7 +62,7 @@ func (h *headline) allRows() []row {
 			rows = append(rows, h.furtherRow(m.Name).as(worseRow))
 		}
 	}
-	return append(rows, h.counts("errors", errorsCell), h.lostRow(),
+	return append(h.withPublished(rows), h.counts("errors", errorsCell), h.lostRow(),
 		h.counts("verdict", h.verdictCell).as(verdictRow), h.words("gates", "gates", gatesText))
 }
 

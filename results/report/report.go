@@ -116,7 +116,7 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 			{Format: FormatCSV, File: FileCSV, Write: together(CSV)},
 			{Format: FormatEvents, Write: together(EventsCSV)},
 			{Format: FormatNodes, Write: together(NodesCSV)},
-			{Format: FormatOps, Write: together(OperationsCSV)},
+			{Format: FormatOps, Write: func(w io.Writer) error { return runsHeadline(records, paths...).operationsCSV(w) }},
 			{Format: FormatMetrics, Write: together(MetricsCSV)},
 			{Format: FormatSeries, Write: together(IntervalsCSV)},
 			{Format: FormatJSON, Write: each(JSON)},

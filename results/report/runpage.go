@@ -48,6 +48,8 @@ func runPage(rec *results.Record, where string) *human.Document {
 	for _, s := range report.Sections {
 		s.Pictures = slices.DeleteFunc(s.Pictures, onTimeline)
 		switch s.ID {
+		case tables.HintsID: // they follow the verdict
+			continue
 		case sectionVerdict:
 			s = h.verdictSection(h.withoutNoise(rec), len(rec.Verdict.Reasons))
 			s.Notes = append(s.Notes, briefDiagnosis(h.withoutNoise(rec), pageColumns)...)
@@ -56,6 +58,9 @@ func runPage(rec *results.Record, where string) *human.Document {
 			s.Layout = human.Folded
 		}
 		doc.Sections = append(doc.Sections, s)
+		if s.ID == sectionVerdict {
+			doc.Sections = append(doc.Sections, h.hints())
+		}
 	}
 	doc.Sections = append(doc.Sections, factsSection(rec, where))
 	return doc

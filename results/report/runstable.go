@@ -46,7 +46,7 @@ func firstRows(n int, t *human.Table) *human.Table {
 // runsOverview returns the beginning of the report of several runs.
 func runsOverview(records []*results.Record, paths []string, width int, room squeeze) *human.Document {
 	doc := &human.Document{Title: fmt.Sprintf("%d runs side by side", len(records)), Origin: tables.Origin(records...)}
-	h := runsHeadline(records, paths...)
+	h := runsHeadline(records, paths...).within(room)
 	all := h.section(width, room)
 	if differ := loadDifferences(records); len(differ) > 0 {
 		all.Notes = append(all.Notes, human.Item("The loads are not alike: they differ in "+strings.Join(differ, ", ")+".").As(human.Fair))
@@ -56,6 +56,9 @@ func runsOverview(records []*results.Record, paths []string, width int, room squ
 		folders.Add(c.head.String(), paths[i], tables.Labels(records[i].Labels))
 	}
 	doc.Sections = []human.Section{all, h.hints(), {Gap: true, Table: folders.WithoutEmpty()}}
+	if room == whole {
+		doc.Sections = append(doc.Sections, h.byCommand(human.Answer)...)
+	}
 	return doc
 }
 

@@ -52,10 +52,11 @@ func skewRemark(rec *results.Record, changed, brief bool) string {
 	} else if rec.Replay == nil && !brief {
 		what += " of the generated load"
 	}
-	if changed && !brief {
+	if changed {
 		what += ", before → after"
 	}
-	if high := rec.Skew.Ops.BandHigh; high > 0 {
+	lineIsFull := changed && brief
+	if high := rec.Skew.Ops.BandHigh; high > 0 && !lineIsFull {
 		chance = "by chance ≤" + human.Ratio(high)
 	}
 	return clauses(what, withOwnership(rec, chance))

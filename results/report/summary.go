@@ -76,11 +76,13 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 type squeeze int
 
 const (
-	whole             squeeze = iota
-	withoutGaps               // empty lines
-	withoutCommands           // the row of each; a comparison loses each worseRow that no conclusion names
-	withFewWarnings           // the gravest, and a count of the others
-	withoutConditions         // all but the load
+	whole             squeeze = iota // nothing, not even a detail
+	withoutByCommand                 // of several systems, the rows by command; still no detail
+	withoutPublished                 // of several systems, each publishedRow
+	withoutGaps                      // empty lines
+	withoutCommands                  // the row of each; a comparison loses each worseRow that no conclusion names
+	withFewWarnings                  // the gravest, and a count of the others
+	withoutConditions                // all but the load
 )
 
 // writeScreen writes the fullest form of a summary that fits the screen, or else the shortest.
@@ -93,6 +95,9 @@ func writeScreen(w io.Writer, warnings notice.List, o Options, document func(squ
 		}
 		for i := range doc.Sections {
 			doc.Sections[i].Gap = doc.Sections[i].Gap && room < withoutGaps
+			if room < withoutPublished { // what is only shown displaces no detail
+				doc.Sections[i].Role = human.Body
+			}
 		}
 		if room == withoutConditions || doc.Fits(o.style()) {
 			return doc.Terminal(w, o.style())

@@ -76,7 +76,7 @@ func WithNotices(c human.Cell, notices notice.List) human.Cell {
 // WithFigures returns a cell with the column of every metric that a system has. A column that
 // the cell has already keeps its value, and only gets the figure's bound.
 func WithFigures(c human.Cell, figure func(metric string) assess.Figure, migrated bool) human.Cell {
-	for _, m := range assess.Tabled() {
+	for _, m := range append(assess.Tabled(), assess.Named("mean")) {
 		f := figure(m.Name)
 		bound := f.Bound()
 		if whole, isOutside := strings.CutPrefix(m.Name, "outside."); isOutside && !f.Known && !migrated {
@@ -94,15 +94,20 @@ func WithFigures(c human.Cell, figure func(metric string) assess.Figure, migrate
 const (
 	RunColumns = `time target product version workload labels duration_s target_rate_ops_per_s peak_ops_per_s throughput_ops_per_s
 		p50_us p99_us p999_us max_us requests errors hit_share migration_s pause_ms downtime_s lost_writes skew_ratio verdict gate_outcome gates
-		notices pause_resolution_ms p99_during_us moved_slots moved_keys bounds verdict_reasons connections limited_by runs ` + sharedColumns
+		notices pause_resolution_ms p99_during_us moved_slots moved_keys bounds verdict_reasons connections limited_by runs ` + sharedColumns +
+		` mean_us cpu_per_op_us memory_bytes ` + LoadColumns
 	SideColumns = `time target product version name workload labels runs throughput_ops_per_s throughput_low_ops_per_s throughput_high_ops_per_s
 		p50_us p99_us p99_low_us p99_high_us memory_bytes migration_s metric change_ratio change_low_ratio change_high_ratio outcome verdict
 		gate_outcome gates notices peak_ops_per_s p99_during_us moved_slots moved_keys skew_ratio downtime_s errors lost_writes bounds verdict_reasons
-		connections limited_by duration_s target_rate_ops_per_s p999_us max_us requests hit_share pause_ms pause_resolution_ms ` + sharedColumns
+		connections limited_by duration_s target_rate_ops_per_s p999_us max_us requests hit_share pause_ms pause_resolution_ms ` + sharedColumns +
+		` mean_us cpu_per_op_us ` + LoadColumns
 	sharedColumns = `failure system nodes replicas method moved_bytes checked_keys p50_outside_us p99_outside_us cores server_cpus ops_per_cpu_s
 		thread_skew_ratio migration_median_of migration_bytes_per_s redirects_moved redirects_ask redirects_tryagain
 		throughput_outside_ops_per_s throughput_during_ops_per_s max_during_us skew_after_ratio`
 )
+
+// LoadColumns holds the columns that say what a run has sent. Package sent has their values.
+const LoadColumns = "pipeline keys value_bytes mix"
 
 // Select returns the row of a summary with the given columns, which spaces separate, and those of assess.Appended. Each
 // has the first field of its name, or is empty. The column "bounds" must be among them, and describes the others.

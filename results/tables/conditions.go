@@ -163,3 +163,11 @@ func withoutSecrets(word string) string {
 		return WithoutSecret(part)
 	})
 }
+
+// KeyCount returns the number of keys that the load of a run can request, or 0 if it is unknown.
+func KeyCount(rec *results.Record) int64 {
+	if rec.Replay != nil { // a trace has its own keys
+		return 0
+	}
+	return *cmp.Or(rec.ReachableKeys, &rec.Config.Keys)
+}

@@ -23,8 +23,25 @@ const (
 // FigureField returns a figure in the column of its metric.
 func FigureField(f assess.Figure) human.Field {
 	m := assess.Named(f.Metric)
-	return human.Field{Name: m.Column(), Added: m.IsAppended(), Value: If(f.IsShown(), f.Value), Bound: f.Bound()}
+	field := human.Field{Name: m.Column(), Value: If(f.IsShown(), f.Value), Bound: f.Bound()}
+	if m.IsAppended() {
+		field.Added = true
+		field.Wave = appendedWave
+	}
+	return field
 }
+
+// The waves in which the sheet has gained columns.
+const (
+	supplementWave = iota + 1 // see Sheet.Supplement
+	appendedWave              // assess.Appended
+)
+
+// The footnote of a percentile that is shown although few requests were slower.
+const (
+	FewSamples     = "few_samples"
+	FewSamplesNote = "too few requests for this percentile: measure for longer"
+)
 
 // BoundsOf returns the column "bounds" of a row, which names the values that are no plain measurements.
 func BoundsOf(row []human.Field) string {
@@ -50,13 +67,25 @@ func (s Sheet) Put(row int, v human.Field, footnotes ...string) {
 		_, isText := v.Value.(string)
 		for i := range s {
 			list := s[i].listFor(v)
-			*list = append(*list, human.Field{Name: v.Name, Added: v.Added || isText})
+			*list = append(*list, human.Field{Name: v.Name, Added: v.Added || isText, Wave: v.Wave})
 		}
 	}
 	field := human.FieldNamed(*own.listFor(v), v.Name)
 	field.Value = v.Value
 	field.Bound = v.Bound
 	own.footnotes = append(own.footnotes, lists.Map(footnotes, func(code string) string { return v.Name + ":" + code })...)
+}
+
+// Supplement is like Put for a value that follows the columns of the table itself, which must be
+// complete. It does nothing if the value is among those.
+func (s Sheet) Supplement(row int, v human.Field, footnotes ...string) {
+	column := human.FieldNamed(slices.Concat(s[row].fields, s[row].added), v.Name)
+	if column != nil && column.Wave != supplementWave {
+		return
+	}
+	v.Added = true
+	v.Wave = supplementWave
+	s.Put(row, v, footnotes...)
 }
 
 func (r *SheetRow) listFor(v human.Field) *[]human.Field {

@@ -22,6 +22,7 @@ type Field struct {
 	// Added is true for a column that came after the report's first release. It follows all
 	// others, even the notices, so that those keep their places.
 	Added bool
+	Wave  int    // orders the Added columns: those of a later release have a higher number
 	Bound string // the kind of a value that is no plain measurement, such as "at least", or ""
 }
 

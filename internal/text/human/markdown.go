@@ -166,6 +166,10 @@ func (c Column) markdown(cell string) string {
 	if c.Kind == NameColumn {
 		return code(cell)
 	}
+	if text := strings.TrimLeft(cell, " "); c.Kind == TextColumn && text != "" {
+		indent := strings.Repeat("&nbsp;", len(cell)-len(text)) // rendering drops plain spaces
+		return indent + escape(KeepUnits(text))
+	}
 	return escape(KeepUnits(cell))
 }
 

@@ -3,6 +3,7 @@ package output
 import (
 	"fmt"
 	"io"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -84,16 +85,7 @@ func NoticeCodes(notices notice.List) human.Field {
 
 // sheet returns a header with the names of all fields, and the rows below it.
 func sheet(rows [][]human.Field) [][]string {
-	var header []string
-	for _, added := range []bool{false, true} {
-		for _, row := range rows {
-			for _, f := range row {
-				if f.Added == added && !slices.Contains(header, f.Name) {
-					header = append(header, f.Name)
-				}
-			}
-		}
-	}
+	header := headerOf(rows)
 	lines := [][]string{header}
 	for _, row := range rows {
 		line := make([]string, len(header))
@@ -103,6 +95,27 @@ func sheet(rows [][]human.Field) [][]string {
 		lines = append(lines, line)
 	}
 	return lines
+}
+
+// headerOf returns the names of all fields. Added ones follow the others, wave by wave.
+func headerOf(rows [][]human.Field) (header []string) {
+	byRank := map[int][]string{}
+	for _, row := range rows {
+		for _, f := range row {
+			rank := 0
+			if f.Added {
+				rank = 1 + f.Wave
+			}
+			if !slices.Contains(byRank[rank], f.Name) {
+				byRank[rank] = append(byRank[rank], f.Name)
+			}
+		}
+	}
+	for _, rank := range slices.Sorted(maps.Keys(byRank)) {
+		isNew := func(name string) bool { return !slices.Contains(header, name) }
+		header = append(header, lists.Where(byRank[rank], isNew)...)
+	}
+	return header
 }
 
 // fieldText returns the value of a human.Field as a cell.

@@ -28,7 +28,7 @@ type row struct {
 const tableColumns = `runs throughput_ops_per_s throughput_low_ops_per_s throughput_high_ops_per_s migration_s change_ratio change_low_ratio
 	change_high_ratio outcome gate_outcome gates p99_during_us moved_slots moved_keys skew_ratio lost_writes bounds pause_ms nodes replicas
 	moved_bytes checked_keys p50_outside_us p99_outside_us migration_median_of migration_bytes_per_s redirects_moved redirects_ask
-	redirects_tryagain throughput_outside_ops_per_s throughput_during_ops_per_s max_during_us skew_after_ratio`
+	redirects_tryagain throughput_outside_ops_per_s throughput_during_ops_per_s max_during_us skew_after_ratio pipeline mix`
 
 // rowsOf returns a row for each side of a comparison.
 func rowsOf(size shape, compared *versus.Report) []row {

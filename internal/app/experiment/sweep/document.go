@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results/assess"
+	"slotbench/results/bycommand"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 	"slotbench/results/tables"
@@ -22,16 +23,19 @@ import (
 func (r *Result) Document() *human.Document {
 	chart := human.Section{Charts: []human.Chart{r.chart(r.Metric)}}
 	answer := human.Section{Role: human.Answer, Title: "What the runs show", Notes: human.Say(r.Answer...)}
-	doc := &human.Document{Title: r.title(), Origin: r.origin, Sections: []human.Section{r.overview(), chart, answer}, Notices: r.allNotices()}
+	doc := &human.Document{Title: r.title(), Origin: r.origin, Notices: r.allNotices()}
+	doc.Sections = append(r.overviews(), chart, answer)
 	if r.sample != nil {
 		doc.Commands = tables.Commands(r.sample)
 	}
 	if r.lacksMetric() {
 		doc.Sections = []human.Section{{Lead: answer.Notes}}
 	}
+	doc.Sections = append(doc.Sections, r.publishedSection(human.OnTerminal), r.publishedSection(human.OffTerminal))
 	for i := range r.Curves {
 		doc.Sections = append(doc.Sections, r.section(&r.Curves[i]))
 	}
+	doc.Sections = append(doc.Sections, bycommand.Sections("point", r.systems(r.nameOf), new(footnotes), human.Answer)...)
 	var others []human.Chart
 	for _, metric := range r.usual() {
 		if metric != r.Metric && slices.Contains([]string{throughput, p99, outsideP99, migration, skew}, metric) {
@@ -43,7 +47,8 @@ func (r *Result) Document() *human.Document {
 	}
 	doc.Sections = append(doc.Sections, r.iterationsSection(), r.sheet(),
 		human.Section{Only: human.OffTerminal, Title: "Other metrics", Charts: others},
-		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)})
+		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)},
+		human.Section{Only: human.OnTerminal, Role: human.Detail, Notes: human.Say(r.sharedLoad())})
 	return doc
 }
 
@@ -51,13 +56,17 @@ func (r *Result) Document() *human.Document {
 func (r *Result) iterationsSection() human.Section {
 	var all []tables.Measured
 	for _, p := range r.points() {
-		name := r.Varied[0].at(p.Value)
-		if len(r.Curves) > 1 {
-			name = p.curve.Name + " at " + name
-		}
-		all = append(all, tables.Measured{System: name, Runs: p.runs})
+		all = append(all, tables.Measured{System: r.nameOf(p), Runs: p.runs})
 	}
 	return tables.Iterations(all...)
+}
+
+// nameOf returns what tells a point from all others.
+func (r *Result) nameOf(p Point) string {
+	if len(r.Curves) > 1 {
+		return p.curve.Name + " at " + r.Varied[0].at(p.Value)
+	}
+	return r.Varied[0].at(p.Value)
 }
 
 var (

@@ -9,10 +9,12 @@ import (
 
 // This file says which metrics the table has.
 
-// allMetrics returns the metrics that JSON and CSV have for each point: the failed requests, and the rows of a run.
+// allMetrics returns the metrics that JSON and CSV have for each point: the failed requests, the rows
+// of a run, and the published ones.
 func allMetrics() []*assess.Metric {
-	rows := lists.Where(assess.Tabled(), func(m *assess.Metric) bool { return m.Place != assess.Remark || m.IsAppended() })
-	return slices.Insert(rows, 0, assess.Named(errorShare))
+	rows := lists.Where(assess.Tabled(), func(m *assess.Metric) bool { return m.Place != assess.Remark && !m.IsAppended() })
+	published := lists.Where(lists.Map(assess.Published, assess.Named), func(m *assess.Metric) bool { return !slices.Contains(rows, m) })
+	return slices.Concat([]*assess.Metric{assess.Named(errorShare)}, rows, published, assess.Appended())
 }
 
 // usual returns the metrics that the table has even if all points are alike, the four main ones first.
@@ -59,7 +61,7 @@ func (r *Result) isRowOfARun(m *assess.Metric) bool {
 		return r.has(func(p Point) bool { return p.figure(m.Name).Known && p.text(m.Name) != p.text(skew) })
 	case duringP99:
 		return r.hasFigure(duringMax)
-	case "capacity", duringMax, "redirects.moved", "redirects.ask", "redirects.tryagain":
+	case "mean", "p99.9", "capacity", duringMax, "redirects.moved", "redirects.ask", "redirects.tryagain":
 		return false
 	}
 	return m.Place != assess.RepeatedRow && r.has(func(p Point) bool { return m.MattersFor(p.runs) })

@@ -21,7 +21,7 @@ func TestOtherRowsAppearWhereTheyDiffer(t *testing.T) {
 	for _, rates := range [][][]float64{{{5, 5}}, {{5, 5}, {5, 5}}} {
 		for _, hits := range [][]float64{{0.08, 1}, {0, 1}, {0.5, 0.5}} {
 			r := planted{"total-memory=4mb,64mb", rates, 0, 5, func(point int, r *results.Record) { r.Totals.HitRatio = &hits[point%2] }}.analyse(t, 1)
-			for format, want := range map[string]string{"table": "hit ratio", "csv-table": ",footnotes,hit_share\n"} {
+			for format, want := range map[string]string{"table": "hit ratio", "csv-table": ",footnotes,hit_share,"} {
 				if text := printed(t, r, format); strings.Contains(text, want) != (hits[0] != hits[1]) {
 					t.Errorf("hit ratios of %v give:\n%s", hits, text)
 				}

@@ -104,6 +104,7 @@ func (r *Result) sheet() human.Section {
 	for i, p := range points {
 		sheet.Put(i, human.Field{Name: "verdict", Value: cmp.Or(p.Verdict, "no result")})
 	}
+	r.supplement(sheet)
 	return sheet.Section()
 }
 
@@ -209,13 +210,18 @@ type footnotes []limitText
 
 // of returns the mark of a limit, or "" for none.
 func (f *footnotes) of(limit string) string {
-	is := func(l limitText) bool { return l.limit == limit }
-	known := slices.IndexFunc(limitTexts, is)
+	known := slices.IndexFunc(limitTexts, func(l limitText) bool { return l.limit == limit })
 	if known < 0 {
 		return ""
 	}
+	return f.add(limitTexts[known])
+}
+
+// add returns the mark of a footnote, which may be new.
+func (f *footnotes) add(note limitText) string {
+	is := func(l limitText) bool { return l.limit == note.limit }
 	if !slices.ContainsFunc(*f, is) {
-		*f = append(*f, limitTexts[known])
+		*f = append(*f, note)
 	}
 	return tables.Mark(slices.IndexFunc(*f, is))
 }

@@ -14,6 +14,8 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
+	"slotbench/results/report"
 	"slotbench/results/tables"
 )
 
@@ -49,9 +51,15 @@ func read(dir string) (experiment.Report, error) {
 	return found, nil
 }
 
+// Formats lists the formats of a sweep.
+var Formats = new(Report).Output().Formats()
+
 // Output implements experiment.Report.
 func (r *Report) Output() output.Report {
-	return experiment.Output(r, r.Folder, tables.SheetName, tables.IterationsName)
+	out := experiment.Output(r, r.Folder, tables.SheetName, tables.IterationsName)
+	operations := func(w io.Writer) error { return r.operationsCSV(w) }
+	out.Exports = append(out.Exports, output.Export{Format: report.FormatOps, Write: operations})
+	return out
 }
 
 // JSON implements experiment.Content.
@@ -86,7 +94,9 @@ func (r *Result) csvRow(p Point) []human.Field {
 		With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
 		With("slot_skew", numberCell(p.estimate(skew).number())).With("ceiling", numberCell(p.Ceiling)).
 		With("ceiling_efficiency", numberCell(p.CeilingEfficiency)).With("stopped_by", p.curve.StoppedBy)
-	return append(row.Fields, others...)
+	notVaried := func(f human.Field) bool { return human.FieldNamed(row.Fields, f.Name) == nil }
+	appended := len(others) - len(assess.Appended())
+	return slices.Concat(row.Fields, others[:appended], lists.Where(p.loadFields(), notVaried), others[appended:])
 }
 
 // summaryColumns holds the columns of csv-summary. Only append.
@@ -95,7 +105,8 @@ const summaryColumns = `time target product version name workload setting settin
 	verdict notices skew_ratio bounds connections migration_s p99_outside_us efficiency_ratio server_cpus migration_median_of
 	migration_bytes_per_s redirects_moved redirects_ask redirects_tryagain ceiling_ops_per_s ceiling_efficiency_ratio stopped_by
 	seeds errors_share hit_share cpu_per_op_us memory_bytes pause_ms p50_outside_us p99_during_us max_during_us downtime_s lost_writes
-	throughput_outside_ops_per_s throughput_during_ops_per_s skew_after_ratio thread_skew_ratio ops_per_cpu_s p99_delivery_us p99_undisturbed_us`
+	throughput_outside_ops_per_s throughput_during_ops_per_s skew_after_ratio thread_skew_ratio ops_per_cpu_s p99_delivery_us p99_undisturbed_us
+	mean_us p999_us ` + tables.LoadColumns
 
 // summaryRow returns the row of a point in csv-summary.
 func (r *Result) summaryRow(p *Point) []human.Field {
@@ -113,6 +124,7 @@ func (r *Result) summaryRow(p *Point) []human.Field {
 		row = row.With("second_setting", r.Varied[1].Name).With("second_value", p.curve.Second)
 	}
 	row = tables.WithFigures(tables.WithNotices(row, r.allNotices()), p.figure, migrated(*p))
+	row.Fields = append(row.Fields, p.loadFields()...)
 	primary := human.Field{Name: "value", Value: p.estimate(r.Metric).number(), Bound: p.figure(r.Metric).Bound()}
 	return tables.Select(summaryColumns, append(row.Fields, primary))
 }

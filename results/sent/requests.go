@@ -1,4 +1,4 @@
-package report
+package sent
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // plannedRequest is a kind of request in the workload of a record.
@@ -54,18 +55,18 @@ func (r plannedRequest) command() (_ *keyspec.Command, args [][]byte) {
 	return keyspec.Find(args), args
 }
 
-// mayGrowWithSpeed reports whether a faster server may have ended the run with more data.
-func mayGrowWithSpeed(rec *results.Record) bool {
+// MayGrowWithSpeed reports whether a faster server may have ended the run with more data.
+func MayGrowWithSpeed(rec *results.Record) bool {
 	gainedKeys := func(n results.Node) int64 { return n.Keys - n.KeysStart }
 	mayAppend := func(r plannedRequest) bool {
 		c, _ := r.command()
 		return c == nil || (c.Writes() && !slices.Contains([]string{"SET", "SETEX", "PSETEX", "MSET"}, c.Name))
 	}
-	return closedLoop(rec) && (lists.SumOf(rec.Nodes, gainedKeys) > rec.Config.Keys/100 || slices.ContainsFunc(requestsOf(rec), mayAppend))
+	return assess.IsClosedLoop(rec) && (lists.SumOf(rec.Nodes, gainedKeys) > rec.Config.Keys/100 || slices.ContainsFunc(requestsOf(rec), mayAppend))
 }
 
-// keysPerRequest returns the mean number of keys in a request. Each command counts as at least one.
-func keysPerRequest(rec *results.Record) float64 {
+// KeysPerRequest returns the mean number of keys in a request. Each command counts as at least one.
+func KeysPerRequest(rec *results.Record) float64 {
 	var keys, weights float64
 	for _, r := range requestsOf(rec) {
 		given, _ := r.fields["keys"].(float64)

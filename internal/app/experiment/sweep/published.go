@@ -1,0 +1,166 @@
+package sweep
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
+	"slotbench/results"
+	"slotbench/results/assess"
+	"slotbench/results/bycommand"
+	"slotbench/results/sent"
+	"slotbench/results/tables"
+)
+
+// This file has what a sweep shows of every point without judging it: the load, the
+// metrics that people publish, and the rows by command.
+
+// overviews returns the first table for each medium. A report that may be forwarded begins with
+// the load, whereas a terminal needs the room for the chart.
+func (r *Result) overviews() []human.Section {
+	screen := r.overview()
+	screen.Only = human.OnTerminal
+	forwarded := screen
+	forwarded.Only = human.OffTerminal
+	forwarded.Lead = append(human.Say(r.sharedLoad()), screen.Lead...)
+	return []human.Section{screen, forwarded}
+}
+
+// loadTraits word the properties of a load.
+var loadTraits = []func(*results.Record) string{
+	func(rec *results.Record) string { return rec.Name },
+	sent.Mix, sent.Keys, sent.Popularity, sent.Values,
+	func(rec *results.Record) string { return human.Counted(rec.Config.Connections, "client") },
+	func(rec *results.Record) string { return fmt.Sprint("pipeline ", max(1, rec.Config.Pipeline)) },
+	paceText,
+}
+
+func paceText(rec *results.Record) string {
+	switch {
+	case rec.Config.WaitTime != nil:
+		return "wait time " + rec.Config.WaitTime.String()
+	case assess.IsClosedLoop(rec):
+		return "closed loop"
+	case len(rec.Phases) > 0:
+		return "in " + human.Counted(len(rec.Phases), "phase")
+	}
+	return "at " + human.Ops(rec.Config.RatePerSec)
+}
+
+// sharedLoad says what all points were sent, and for how long.
+func (r *Result) sharedLoad() string {
+	runs := slices.Concat(lists.Map(r.points(), func(p Point) []*results.Record { return p.runs })...)
+	var shared []string
+	for _, describe := range loadTraits {
+		if texts := slices.Compact(lists.Map(runs, describe)); len(texts) == 1 && texts[0] != "" {
+			shared = append(shared, texts[0])
+		}
+	}
+	text := fmt.Sprintf("Load: %s; %s of each point", strings.Join(shared, ", "), human.Counted(max(1, r.Rounds), "run"))
+	if duration := sent.Duration(runs...); duration != "" {
+		text += "; measured for " + duration + " per run"
+	}
+	return text
+}
+
+// loadFields returns the columns that describe the load. They are empty for a point without a run.
+func (p *Point) loadFields() []human.Field { return sent.Fields(cmp.Or(p.sample, &results.Record{})) }
+
+// publishedMetrics returns the columns of publishedSection.
+func publishedMetrics() []string { return append([]string{throughput}, assess.Published...) }
+
+// publishedSection returns a row for each point, with the same metrics whatever the sweep is about.
+func (r *Result) publishedSection(media human.Medium) human.Section {
+	var short map[string]string
+	var notes []human.Line
+	if media == human.OnTerminal && len(r.journal.Systems) > 1 {
+		short, notes = tables.ShortNames(r.journal.Systems)
+	}
+	point := r.label("system", lists.Map(r.Varied, func(s Setting) string { return s.Name })...)
+	t := human.NewTable(append([]string{point}, publishedMetrics()...)...).Numbers(0)
+	var marks footnotes
+	for _, p := range r.points() {
+		row := []string{r.label(cmp.Or(short[p.curve.System], p.curve.System), p.Value, p.curve.Second)}
+		for _, metric := range publishedMetrics() {
+			row = append(row, r.publishedText(&p, metric, &marks))
+		}
+		t.Add(row...)
+	}
+	notes = append(notes, marks.Lines()...)
+	if r.has(migrated) {
+		notes = append(notes, human.Say("each row covers the whole run, including the migration")...)
+	}
+	const title = "Latency, and the servers' CPU time and memory"
+	return human.Section{Only: media, Role: human.Answer, Title: title, Table: t.WithoutEmpty(), Notes: notes}
+}
+
+func (r *Result) publishedText(p *Point, metric string, marks *footnotes) string {
+	f, limit := p.inCell(metric, metric == r.Metric)
+	if !f.Known {
+		return ""
+	}
+	mark := marks.of(limit)
+	if mark == "" && p.hasTooFew(metric) {
+		mark = marks.FewSamples()
+	}
+	return f.String() + mark
+}
+
+func (p *Point) hasTooFew(metric string) bool {
+	return assess.Named(metric).WhyTooFew(p.runs, true) != ""
+}
+
+// supplement adds the published metrics and the load to the table as CSV.
+func (r *Result) supplement(sheet tables.Sheet) {
+	points := r.points()
+	for _, metric := range assess.Published {
+		for i, p := range points {
+			f, doubt := p.inCell(metric, false)
+			if doubt == "" && p.hasTooFew(metric) {
+				doubt = tables.FewSamples
+			}
+			if f.Known {
+				sheet.Supplement(i, tables.FigureField(f), strings.Fields(doubt)...)
+			}
+		}
+	}
+	for i, p := range points {
+		for _, field := range p.loadFields() {
+			sheet.Supplement(i, field)
+		}
+	}
+}
+
+// systems returns the points for the rows by command.
+func (r *Result) systems(name func(Point) string) []bycommand.System {
+	second := ""
+	if len(r.Varied) > 1 {
+		second = r.Varied[1].Name
+	}
+	return lists.Map(r.points(), func(p Point) bycommand.System {
+		settings := human.Text("setting", r.Varied[0].Name).With("setting_value", p.Value).
+			With("second_setting", second).With("second_value", p.curve.Second)
+		return bycommand.System{Name: name(p), Runs: p.runs, Pooled: true, Figure: p.figure, Fields: settings.Fields}
+	})
+}
+
+func (r *Result) operationsCSV(w io.Writer) error {
+	return bycommand.CSV(w, r.systems(func(p Point) string { return p.curve.System }))
+}
+
+// Mark implements bycommand.Footnotes.
+func (f *footnotes) Mark(_ string, figure assess.Figure) string {
+	return f.of(lists.ValueOr(figure.Doubt(), assess.Caveat{}).Cause)
+}
+
+// FewSamples implements bycommand.Footnotes.
+func (f *footnotes) FewSamples() string {
+	return f.add(limitText{limit: tables.FewSamples, note: tables.FewSamplesNote})
+}
+
+// Lines implements bycommand.Footnotes.
+func (f *footnotes) Lines() []human.Line { return human.Say(f.lines()...) }

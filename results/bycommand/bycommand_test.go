@@ -1,0 +1,52 @@
+package bycommand
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"slotbench/results"
+	"slotbench/results/assess"
+)
+
+// runOf returns a run of one second in which every GET took equally long.
+func runOf(t *testing.T, requests, micros int64) *results.Record {
+	h := hdrhistogram.New(1, 1e9, 3)
+	if err := h.RecordValues(1000*micros, requests); err != nil {
+		t.Fatal(err)
+	}
+	text, err := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
+	if err != nil {
+		t.Fatal(err)
+	}
+	get := results.Operation{Name: "GET", Requests: requests, OpsPerSec: float64(requests), ResponseHDR: string(text)}
+	get.Response = results.LatencyOf(map[int64]int64{1000 * micros: requests})
+	return &results.Record{Totals: results.Totals{Seconds: 1}, Operations: []results.Operation{get}}
+}
+
+func TestRunsAreCombined(t *testing.T) {
+	runs := []*results.Record{runOf(t, 600, 100), runOf(t, 300, 200), runOf(t, 100, 5000)}
+	for pooled, want := range map[bool]string{
+		true:  "1000 requests, 333/s, mean 620, p50 100, p99 5000",
+		false: "1000 requests, 300/s, mean 200, p50 200, p99 200",
+	} {
+		r := rowsOf([]System{{Runs: runs, Pooled: pooled}})[0]
+		got := fmt.Sprintf("%d requests, %.0f/s, mean %.0f, p50 %.0f, p99 %.0f",
+			r.Requests, r.OpsPerSec, r.Response.Mean, r.Response.P50, r.Response.P99)
+		if got != want {
+			t.Errorf("pooled %t: got %s, want %s", pooled, got, want)
+		}
+	}
+}
+
+func TestUnansweredRequestsGiveLowerBounds(t *testing.T) {
+	unanswered := runOf(t, 100, 5000)
+	unanswered.Operations[0].Response.LowerBounds = 5000
+	s := System{Runs: []*results.Record{runOf(t, 900, 100), unanswered}, Pooled: true}
+	s.Figure = func(string) assess.Figure { return assess.Figure{} }
+	const want = "response_us.mean:at_least response_us.p99:at_least response_us.p999:at_least"
+	if got := rowsOf([]System{s})[0].bounds(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,45 @@
+package report
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"slotbench/results"
+)
+
+func TestPublishedFiguresAreShownAndNotJudged(t *testing.T) {
+	c := againstChanged(t, 10_000, func(t *results.Totals) { t.Response.P999 /= 2 })
+	for _, rec := range c.Sides[1].Records() {
+		rec.Operations[1].Response = spread(10_000, 20_000)
+	}
+	for format, want := range map[string]string{
+		FormatTable:    `(?s)measured for 10.0 s.*p99.9 latency.*mean latency.*No difference shown between.*SET, b[^\n]* 20.0 ms`,
+		FormatMarkdown: `(?s)\| SET +\| b[^\n]* 20.0.ms.*<summary>Details`,
+		FormatOps:      `,SET,.*,20000,.*,"?b `,
+		"csv-table":    `,footnotes,p999_us,mean_us,pipeline,keys,value_bytes,mix\n`,
+	} {
+		var out strings.Builder
+		if err := Comparison(&out, format, c, Options{}); err != nil {
+			t.Fatal(err)
+		}
+		if !regexp.MustCompile("(?i)" + want).MatchString(out.String()) {
+			t.Errorf("%s does not match %s:\n%s", format, want, &out)
+		}
+	}
+}
+
+func TestAScreenGetsThePublishedFiguresThatFit(t *testing.T) {
+	c := againstChanged(t, 10_000, func(*results.Totals) {})
+	for height, want := range map[int]bool{12: false, 60: true} {
+		var out strings.Builder
+		if err := ComparisonSummary(&out, c, Options{Height: height}); err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{"mean latency", "by command"} {
+			if strings.Contains(out.String(), text) != want {
+				t.Errorf("%d rows should have %q: %t\n%s", height, text, want, &out)
+			}
+		}
+	}
+}
