@@ -82,7 +82,7 @@ func whySlowerDuring(r *results.Record, m *Metric) string {
 		case w.LowerBounds.Include(*cmp.Or(own, w.MaxUS)):
 			return "it falls among requests that got no reply"
 		case own == nil && *w.MaxUS > value:
-			return "an event had too few " + m.SampleName() + "s for a " + m.quantile.name
+			return "an event had too few " + m.sampleName() + "s for a " + m.quantile.name
 		}
 	}
 	return cmp.Or(whyPartlyIdle(r), whyPartlySeen(r))

@@ -41,11 +41,11 @@ func (m *Metric) WhyTooFew(runs []*results.Record, pooled bool) string {
 	if above := float64(tailSamples*have) / float64(needed); math.Round(above) >= tailSamples {
 		return ""
 	}
-	return fmt.Sprintf("%s %s are too few for this percentile, which needs %s", human.Counted(have, m.SampleName()), within, human.Count(needed))
+	return fmt.Sprintf("%s %s are too few for this percentile, which needs %s", human.Counted(have, m.sampleName()), within, human.Count(needed))
 }
 
-// SampleName says what a percentile is taken of: "request" or "iteration".
-func (m *Metric) SampleName() string {
+// sampleName says what a percentile is taken of: "request" or "iteration".
+func (m *Metric) sampleName() string {
 	if m.ofIterations {
 		return "iteration"
 	}

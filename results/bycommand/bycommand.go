@@ -1,5 +1,6 @@
 // Package bycommand shows the throughput and latency of each command on several systems, as a table
-// and as CSV. It judges nothing: a test for each command would multiply the false alarms.
+// and as CSV, and likewise the iterations of each name. It judges nothing: a test for each command
+// would multiply the false alarms.
 package bycommand
 
 import (
@@ -47,39 +48,36 @@ func rowsOf(systems []System) (rows []row) {
 // combine returns one command of all runs. Its counts are sums.
 func (s *System) combine(runs []results.Operation) results.Operation {
 	sum := results.Operation{Name: runs[0].Name}
-	rates := make([]float64, max(len(runs), len(s.Runs))) // 0 for a run that never sent the command
 	var response, service times
-	for i, op := range runs {
+	for _, op := range runs {
 		sum.Requests += op.Requests
 		sum.Errors += op.Errors
 		sum.Misses += op.Misses
 		sum.BytesOut += op.BytesOut
 		sum.BytesIn += op.BytesIn
-		rates[i] = op.OpsPerSec
 		response.add(op.Response, op.ResponseHDR)
 		service.add(op.Service, op.ServiceHDR)
 	}
-	sum.OpsPerSec = lists.Median(rates)
-	if s.Pooled {
-		sum.OpsPerSec = s.pooledRate(sum.Name)
-	}
+	sum.OpsPerSec = s.rate(func(rec *results.Record) float64 {
+		own := lists.Where(rec.Operations, func(op results.Operation) bool { return op.Name == sum.Name })
+		return lists.SumOf(own, func(op results.Operation) float64 { return op.OpsPerSec })
+	})
 	sum.Response = response.combined(s.Pooled)
 	sum.Service = service.combined(s.Pooled)
 	return sum
 }
 
-// pooledRate returns the rate of a command over the time of all runs.
-func (s *System) pooledRate(command string) float64 {
-	var requests, seconds float64
-	for _, rec := range s.Runs {
-		seconds += rec.Totals.Seconds
-		for _, op := range rec.Operations {
-			if op.Name == command {
-				requests += op.OpsPerSec * rec.Totals.Seconds
-			}
-		}
+// rate returns the median of a rate that each run has or, if they are pooled, its mean over their time.
+func (s *System) rate(perSec func(*results.Record) float64) float64 {
+	if !s.Pooled {
+		return lists.Median(lists.Map(s.Runs, perSec))
 	}
-	return requests / cmp.Or(seconds, 1)
+	var count, seconds float64
+	for _, rec := range s.Runs {
+		count += perSec(rec) * rec.Totals.Seconds
+		seconds += rec.Totals.Seconds
+	}
+	return count / cmp.Or(seconds, 1)
 }
 
 // isLowerBound reports whether a latency of the command may be higher than it was measured.

@@ -2,6 +2,7 @@ package bycommand
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -48,5 +49,31 @@ func TestUnansweredRequestsGiveLowerBounds(t *testing.T) {
 	const want = "response_us.mean:at_least response_us.p99:at_least response_us.p999:at_least"
 	if got := rowsOf([]System{s})[0].bounds(); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestIterationsAreCombinedLikeCommands(t *testing.T) {
+	runs := []*results.Record{runOf(t, 600, 100), runOf(t, 300, 200), runOf(t, 100, 5000)}
+	runs[2].Operations[0].Response.LowerBounds = 5000
+	var logins []results.Iteration
+	for _, rec := range runs {
+		op := rec.Operations[0]
+		login := results.Iteration{Name: "login", Completed: op.Requests, PerSec: op.OpsPerSec, Duration: op.Response, DurationHDR: op.ResponseHDR}
+		rec.Totals.Iterations = &results.Iterations{All: login, ByName: []results.Iteration{login}}
+		logins = append(logins, login)
+	}
+	for pooled, want := range map[bool]string{
+		true:  "1000 completed, 333/s, p99 5000, max 5000",
+		false: "1000 completed, 300/s, p99 200, max 5000",
+	} {
+		s := System{Runs: runs, Pooled: pooled}
+		it := s.combineIterations(logins)
+		got := fmt.Sprintf("%d completed, %.0f/s, p99 %.0f, max %.0f", it.Completed, it.PerSec, it.Duration.P99, it.Duration.Max)
+		if got != want {
+			t.Errorf("pooled %t: got %s, want %s", pooled, got, want)
+		}
+		if cells := fmt.Sprint(s.iterationCells(it)); !strings.Contains(cells, "max_us:at_least") {
+			t.Errorf("pooled %t: CSV does not mark the lower bound in %s", pooled, cells)
+		}
 	}
 }

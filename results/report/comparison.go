@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/bycommand"
 	"slotbench/results/compare"
 	"slotbench/results/heads"
 	"slotbench/results/tables"
@@ -47,7 +48,7 @@ func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) er
 func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) Output {
 	return Output{
 		Name:   "comparison",
-		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName, tables.IterationsName},
+		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName, bycommand.IterationsName},
 		Document: func(view output.View) *human.Document {
 			o := Options{Width: view.Width, Path: path}
 			h := comparisonHeadline(c)

@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
-	"slotbench/results/tables"
+	"slotbench/results/bycommand"
 )
 
 // figure is a chart with a cursor, and a table of the same content for readers who
@@ -227,7 +227,7 @@ func sectionPictures(rec *results.Record, section string) []human.Picture {
 		return pictures(phasesFigure(rec))
 	case sectionOperations:
 		return pictures(operationsFigure(rec), operationsTimeFigure(rec))
-	case tables.IterationsName:
+	case bycommand.IterationsName:
 		return pictures(iterationsFigure(rec))
 	case sectionDeliveries:
 		return pictures(deliveriesFigure(rec))

@@ -377,7 +377,10 @@ func (h *headline) duringRow(prefix string) row {
 			advice = moreLoad
 		}
 	}
-	samples := assess.Named(r.metric).SampleName() + "s"
+	samples := "requests"
+	if h.columns[0].first().Totals.Iterations != nil {
+		samples = "samples" // the rows of requests and of iterations share their footnotes
+	}
 	for i, c := range h.columns {
 		if slowest := c.slowest(prefix + "max"); r.cells[i].text == "" && slowest.Known {
 			r.cells[i].add("max "+slowest.String(), tables.FigureField(slowest))

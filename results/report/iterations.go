@@ -6,7 +6,8 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/tables"
+	"slotbench/results/bycommand"
+	"slotbench/results/heads"
 )
 
 // iterationRows returns the rows on all iterations together. A single run has the failures and
@@ -41,12 +42,11 @@ func (c *column) iterationRemark(metric string) string {
 
 // iterationsSection returns the iterations of each system by their names.
 func (h *headline) iterationsSection() human.Section {
-	return tables.Iterations(lists.Map(h.columns, func(c *column) tables.Measured {
-		if h.isOneRun() {
-			return tables.Measured{Runs: c.records}
-		}
-		return tables.Measured{System: c.head.String(), Runs: c.records}
-	})...)
+	systems := h.systems(heads.Head.String)
+	if h.isOneRun() {
+		systems[0].Name = ""
+	}
+	return bycommand.Iterations(systems)
 }
 
 func iterationsFigure(rec *results.Record) *figure {

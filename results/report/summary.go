@@ -49,10 +49,14 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		if room >= withoutCommands {
 			commands = human.Section{}
 		}
+		iterations := h.iterationsSection()
+		if room >= withoutIterations {
+			iterations = human.Section{}
+		}
 		doc := &human.Document{Sections: []human.Section{
 			h.section(o.Width, room),
 			outageSection(rec),
-			h.iterationsSection(),
+			iterations,
 			commands,
 			h.verdictSection(quiet, reasons),
 			departuresSection(rec, true),
@@ -81,6 +85,7 @@ const (
 	withoutPublished                 // of several systems, each publishedRow
 	withoutGaps                      // empty lines
 	withoutCommands                  // the row of each; a comparison loses each worseRow that no conclusion names
+	withoutIterations                // the row of each name
 	withFewWarnings                  // the gravest, and a count of the others
 	withoutConditions                // all but the load
 )
@@ -176,6 +181,9 @@ func verdictAdvice(rec *results.Record, noiseIsNoted bool) string {
 	status := rec.Verdict.Status
 	if slices.Contains(rec.Verdict.Codes, "agent_lost") {
 		return "look at the lost agent's output and its network, and run again"
+	}
+	if status == results.Errors && rec.Totals.Requests == 0 && rec.Config.WaitTime != nil {
+		return "run again with a --duration well above the wait time, or with more --connections"
 	}
 	if rec.Config.CoresShared != "" && status != results.Errors {
 		return "run again with fewer --cores, or on a machine that has more"

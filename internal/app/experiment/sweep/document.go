@@ -45,20 +45,11 @@ func (r *Result) Document() *human.Document {
 	for _, metric := range lists.Where(r.others(), isOccasional) {
 		others = append(others, r.chart(metric))
 	}
-	doc.Sections = append(doc.Sections, r.iterationsSection(), r.sheet(),
+	doc.Sections = append(doc.Sections, bycommand.Iterations(r.systems(r.nameOf)), r.sheet(),
 		human.Section{Only: human.OffTerminal, Title: "Other metrics", Charts: others},
 		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)},
 		human.Section{Only: human.OnTerminal, Role: human.Detail, Notes: human.Say(r.sharedLoad())})
 	return doc
-}
-
-// iterationsSection returns the iterations of each point by their names.
-func (r *Result) iterationsSection() human.Section {
-	var all []tables.Measured
-	for _, p := range r.points() {
-		all = append(all, tables.Measured{System: r.nameOf(p), Runs: p.runs})
-	}
-	return tables.Iterations(all...)
 }
 
 // nameOf returns what tells a point from all others.

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/bycommand"
 	"slotbench/results/report"
 	"slotbench/results/tables"
 )
@@ -56,7 +57,7 @@ var Formats = new(Report).Output().Formats()
 
 // Output implements experiment.Report.
 func (r *Report) Output() output.Report {
-	out := experiment.Output(r, r.Folder, tables.SheetName, tables.IterationsName)
+	out := experiment.Output(r, r.Folder, tables.SheetName, bycommand.IterationsName)
 	operations := func(w io.Writer) error { return r.operationsCSV(w) }
 	out.Exports = append(out.Exports, output.Export{Format: report.FormatOps, Write: operations})
 	return out
