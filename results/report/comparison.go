@@ -126,7 +126,7 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 	}
 	compared, rest := comparedTables(c)
 	doc.Sections = append(doc.Sections, amongSection(c),
-		human.Section{ID: sectionSides, Title: "What was compared", Table: compared, Notes: more(0, len(rest.Rows), "difference")})
+		human.Section{ID: sectionSides, Title: "What was compared", Table: compared, Notes: otherDifferences(rest)})
 	if o.Path != "" {
 		doc.Sections = append(doc.Sections, human.Section{Only: human.OnTerminal, Notes: human.Say("Runs and comparison: " + o.Path)})
 	}

@@ -121,7 +121,7 @@ func (h *headline) rateChoice() string {
 	if lowest <= 0 {
 		return "rate chosen from " + peak
 	}
-	return fmt.Sprintf("rate: %.0f %% of %s", 100*h.columns[0].first().Config.RatePerSec/lowest, peak)
+	return fmt.Sprintf("latency at %.0f %% of %s", 100*h.columns[0].first().Config.RatePerSec/lowest, peak)
 }
 
 func givenRateText(rec *results.Record) string {

@@ -322,6 +322,9 @@ func (h *headline) explain(doc *human.Document) *human.Document {
 	if !h.hasRemarks() && slices.ContainsFunc(h.records(), isReference) {
 		terms = append(terms, `"reference" is the server that is built into slotbench.`)
 	}
+	if strings.HasPrefix(h.shared(sent.Popularity), "zipf") {
+		terms = append(terms, `"zipf" means that some keys are much more popular than others.`)
+	}
 	if hasRow(h.rows, "cpu") {
 		terms = append(terms, assess.Named("cpu").Meaning)
 	}
@@ -329,6 +332,10 @@ func (h *headline) explain(doc *human.Document) *human.Document {
 		terms = append(terms, "Server memory is the resident memory of all primaries at the end of a run.")
 	}
 	terms = append(terms, "The verdict says whether the measurement can be trusted; it does not rate the server.")
+	isUnsteady := func(rec *results.Record) bool { return rec.Verdict.Status == results.Unsteady }
+	if !h.isOneRun() && slices.ContainsFunc(h.records(), isUnsteady) { // a single run gives its reasons
+		terms = append(terms, "UNSTEADY means that the machine was noisy, or that the figures drifted during a run.")
+	}
 	table := doc.Section(tables.HeadlineID)
 	table.Notes = slices.Concat(table.Notes, h.skewLegend(), human.Say(strings.Join(terms, " ")))
 	doc.Section(tables.HintsID).Notes = h.commandHints()

@@ -211,7 +211,7 @@ func (c *column) migrationText() string {
 		text += "; timed only to ± " + human.Seconds(margin)
 	}
 	if pause := c.figure("pause"); pause.Known {
-		text += "; pause " + pause.String()
+		text += "; slots paused " + pause.String()
 	}
 	return text
 }
