@@ -124,16 +124,3 @@ func verdictOf(side *compare.Summary) string {
 	}
 	return ""
 }
-
-// otherDifferences names the first rows of the second table of comparedTables.
-func otherDifferences(rest *human.Table) []human.Line {
-	const named = 3
-	if len(rest.Rows) == 0 {
-		return nil
-	}
-	names := lists.Map(rest.Rows, func(row []string) string { return row[0] })
-	if len(names) > named {
-		names = append(names[:named], human.Count(int64(len(names)-named))+" more")
-	}
-	return human.Say("They also differ in " + human.Enumerate(names, "and") + ". The page and --format csv-differences have the values.")
-}

@@ -332,14 +332,30 @@ func (h *headline) explain(doc *human.Document) *human.Document {
 		terms = append(terms, "Server memory is the resident memory of all primaries at the end of a run.")
 	}
 	terms = append(terms, "The verdict says whether the measurement can be trusted; it does not rate the server.")
-	isUnsteady := func(rec *results.Record) bool { return rec.Verdict.Status == results.Unsteady }
-	if !h.isOneRun() && slices.ContainsFunc(h.records(), isUnsteady) { // a single run gives its reasons
-		terms = append(terms, "UNSTEADY means that the machine was noisy, or that the figures drifted during a run.")
-	}
+	terms = append(terms, h.verdictLegend()...)
 	table := doc.Section(tables.HeadlineID)
 	table.Notes = slices.Concat(table.Notes, h.skewLegend(), human.Say(strings.Join(terms, " ")))
 	doc.Section(tables.HintsID).Notes = h.commandHints()
 	return doc
+}
+
+// verdictLegend explains each verdict of several runs other than VALID. A single run gives its own reasons.
+func (h *headline) verdictLegend() (sentences []string) {
+	if h.isOneRun() {
+		return nil
+	}
+	for _, runs := range lists.GroupBy(h.records(), func(rec *results.Record) string { return rec.Verdict.Status }) {
+		status := runs[0].Verdict.Status
+		meaning, known := verdictMeanings[status]
+		if !known || status == results.Valid {
+			continue
+		}
+		if slices.ContainsFunc(runs, func(rec *results.Record) bool { return isNoisy(rec.Verdict) }) {
+			meaning = "the machine was noisy, or that " + meaning
+		}
+		sentences = append(sentences, status+" means that "+meaning+".")
+	}
+	return sentences
 }
 
 func (h *headline) skewLegend() (legend []human.Line) {
