@@ -3,6 +3,7 @@ package nodes
 import (
 	"maps"
 	"net/netip"
+	"runtime"
 	"strconv"
 	"testing"
 	"time"
@@ -90,5 +91,26 @@ func TestCPUTimeIncludesThatOfForks(t *testing.T) {
 	later, _ := counted()
 	if err != nil || stats[0].CPU.Seconds() < own+forks-ticks || stats[0].CPU.Seconds() > later+forks+ticks {
 		t.Errorf("%+v, %v; the server counts %.2f s, and %.2f s of its forks", stats, err, own, forks)
+	}
+}
+
+func TestCPUTimeIsAsExactAsTheServersOwn(t *testing.T) {
+	testkit.Long(t)
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has a clock for the CPU time of another process")
+	}
+	addr := netip.MustParseAddrPort(peer.Start(t))
+	n := New(Options{}, []slot.Node{{Host: addr.Addr().String(), Port: int(addr.Port())}})
+	defer n.Close()
+	before, err := n.Info(t.Context(), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stats, err := n.Stats(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := stats[0].CPU; got < before.CPU() {
+		t.Errorf("the CPU time is %s, but the server had already counted %s", got, before.CPU())
 	}
 }

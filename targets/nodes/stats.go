@@ -40,7 +40,7 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 			return nil
 		}
 		addProcess(&stats[i], pid, info, n.processes.replicas(ctx, node, info))
-		if cpu := host.Local().ProcessCPU(pid); cpu >= 0 {
+		if cpu := host.CPUClock(pid); cpu > 0 { // /proc counts in steps of 10 ms, too coarse for a light load
 			if children, ok := host.Local().ChildrenCPU(pid); ok {
 				stats[i].ChildrenCPU = children
 			}
