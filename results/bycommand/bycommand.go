@@ -16,7 +16,7 @@ import (
 type System struct {
 	Name string
 	Runs []*results.Record
-	// Pooled takes the requests of all runs together, and otherwise each value is the median of the runs.
+	// Pooled takes the requests of all runs together, and otherwise each value is that of a typical run.
 	// It should follow the table that has all commands together.
 	Pooled bool
 	// Figure returns a metric of all commands together. What qualifies it, such as noise or a stall,
@@ -67,10 +67,10 @@ func (s *System) combine(runs []results.Operation) results.Operation {
 	return sum
 }
 
-// rate returns the median of a rate that each run has or, if they are pooled, its mean over their time.
+// rate returns the typical value of a rate that each run has or, if they are pooled, its mean over their time.
 func (s *System) rate(perSec func(*results.Record) float64) float64 {
 	if !s.Pooled {
-		return lists.Median(lists.Map(s.Runs, perSec))
+		return typical(lists.Map(s.Runs, perSec))
 	}
 	var count, seconds float64
 	for _, rec := range s.Runs {

@@ -30,7 +30,7 @@ func TestRunsAreCombined(t *testing.T) {
 	runs := []*results.Record{runOf(t, 600, 100), runOf(t, 300, 200), runOf(t, 100, 5000)}
 	for pooled, want := range map[bool]string{
 		true:  "1000 requests, 333/s, mean 620, p50 100, p99 5000",
-		false: "1000 requests, 300/s, mean 200, p50 200, p99 200",
+		false: "1000 requests, 245/s, mean 707, p50 707, p99 707",
 	} {
 		r := rowsOf([]System{{Runs: runs, Pooled: pooled}})[0]
 		got := fmt.Sprintf("%d requests, %.0f/s, mean %.0f, p50 %.0f, p99 %.0f",
@@ -64,7 +64,7 @@ func TestIterationsAreCombinedLikeCommands(t *testing.T) {
 	}
 	for pooled, want := range map[bool]string{
 		true:  "1000 completed, 333/s, p99 5000, max 5000",
-		false: "1000 completed, 300/s, p99 200, max 5000",
+		false: "1000 completed, 245/s, p99 707, max 5000",
 	} {
 		s := System{Runs: runs, Pooled: pooled}
 		it := s.combineIterations(logins)

@@ -42,8 +42,9 @@ func (r row) fields() []human.Field {
 		With("bounds", r.bounds()).
 		With("target_rate_ops_per_s", tables.If(counts.RatePerSec > 0, counts.RatePerSec)).
 		With("connections", counts.Connections)
+	product := human.Text("product", strings.ToLower(rec.Target.Product)).With("version", rec.Target.Version)
 	command := output.Flatten(operationColumns, &r.Operation).Fields()
-	return slices.Concat(run.Fields, command, system.Fields, sent.Fields(rec), r.system.Fields)
+	return slices.Concat(run.Fields, command, system.Fields, sent.Fields(rec), product.Fields, r.system.Fields)
 }
 
 // bounds names the columns that the table marks with ≥.

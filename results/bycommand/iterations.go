@@ -30,7 +30,12 @@ func Iterations(systems []System) human.Section {
 	if len(t.Rows) == 0 {
 		return human.Section{}
 	}
-	return human.Section{ID: IterationsName, Gap: true, Table: t.Named(IterationsName).WithoutEmpty()}
+	section := human.Section{ID: IterationsName, Gap: true, Table: t.Named(IterationsName).WithoutEmpty()}
+	if len(systems) > 1 {
+		section.Title = "Iterations by name"
+		section.Role = human.Answer
+	}
+	return section
 }
 
 func iterationsOf(rec *results.Record) []results.Iteration {

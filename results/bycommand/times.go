@@ -23,7 +23,7 @@ func (t *times) add(l results.Latency, histogram string) {
 	}
 }
 
-// combined returns the latency of all requests together, or else the medians of the runs.
+// combined returns the latency of all requests together, or else that of a typical run.
 func (t *times) combined(pooled bool) results.Latency {
 	switch len(t.runs) {
 	case 0:
@@ -31,7 +31,7 @@ func (t *times) combined(pooled bool) results.Latency {
 	case 1:
 		return t.runs[0]
 	}
-	all := t.medians()
+	all := t.ofTypicalRun()
 	all.Min = t.runs[0].Min
 	for _, l := range t.runs {
 		all.Count += l.Count
@@ -47,20 +47,20 @@ func (t *times) combined(pooled bool) results.Latency {
 	return all
 }
 
-func (t *times) medians() results.Latency {
-	median := func(metric string) float64 { return lists.Median(lists.Map(t.runs, assess.Named(metric).Of)) }
+func (t *times) ofTypicalRun() results.Latency {
+	of := func(metric string) float64 { return typical(lists.Map(t.runs, assess.Named(metric).Of)) }
 	return results.Latency{
-		Mean:  median("mean"),
-		P50:   median("p50"),
-		P90:   median("p90"),
-		P95:   median("p95"),
-		P99:   median("p99"),
-		P999:  median("p99.9"),
-		P9999: median("p99.99"),
+		Mean:  of("mean"),
+		P50:   of("p50"),
+		P90:   of("p90"),
+		P95:   of("p95"),
+		P99:   of("p99"),
+		P999:  of("p99.9"),
+		P9999: of("p99.99"),
 	}
 }
 
-// pool replaces the medians in a latency. It is unknown if a run lacks its histogram.
+// pool replaces the typical values in a latency. It is unknown if a run lacks its histogram.
 func (t *times) pool(all results.Latency) results.Latency {
 	longestNanos := int64(math.Round(1e3 * all.Max)) // the last bar of a histogram ends above it
 	counts := map[int64]int64{}

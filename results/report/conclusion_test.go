@@ -119,7 +119,7 @@ func TestConclusionOnMemory(t *testing.T) {
 		want             string
 	}{
 		"a larger process": {"throughput", "SET", 300, ""},
-		"larger keys":      {"throughput", "SET", 600, "process growth per key"},
+		"larger keys":      {"throughput", "SET", 600, "process memory growth per key"},
 		"maybe buffers":    {"throughput", "SET", 336, ""},
 		"growing lists":    {"throughput", "RPUSH", 150, ""},
 		"on request":       {"memory", "SET", 300, "server memory"},
@@ -127,7 +127,7 @@ func TestConclusionOnMemory(t *testing.T) {
 		operation := `{"command": "` + test.command + `"}`
 		c := closedLoops(t, test.primary, test.keyBytes, operation, operation)
 		h := comparisonHeadline(c)
-		if got := h.conclusions(c)[0].Text; regexp.MustCompile(`server memory|process growth per key`).FindString(got) != test.want {
+		if got := h.conclusions(c)[0].Text; regexp.MustCompile(`server memory|process memory growth per key`).FindString(got) != test.want {
 			t.Errorf("%s: want %q as the memory in %q", name, test.want, got)
 		}
 		if !hasRow(h.rows, "memory.key") || hasRow(h.within(withoutPublished).rows, "memory") != (test.primary == "memory") {

@@ -86,7 +86,7 @@ func (h *headline) furtherRow(metric string) row {
 func (h *headline) keyMemoryTitle() string {
 	switch {
 	case h.all(func(rec *results.Record) bool { return rec.Target.Launched }):
-		return "process growth per key"
+		return "process memory growth per key"
 	case h.all(func(rec *results.Record) bool { return !rec.Target.Launched }):
 		return "used memory per key"
 	}

@@ -15,6 +15,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/report"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -34,6 +35,21 @@ type curve struct {
 }
 
 func (s *Record) name() string { return cmp.Or(s.System, s.Config.Target, "the system") }
+
+// loadSection tells the reader of a forwarded report what the trials sent. The answer names a recording.
+func (s *Record) loadSection() human.Section {
+	if s.RecordedPerSec > 0 || s.Config.Connections == 0 {
+		return human.Section{}
+	}
+	rec := &results.Record{Name: s.Name, Config: s.Config}
+	traits := []string{s.Name, sent.Mix(rec)}
+	if s.Config.Workload["commands"] == nil { // only a run's record tells how many keys command lines reach
+		traits = append(traits, sent.Keys(rec), sent.Popularity(rec))
+	}
+	traits = append(traits, sent.Values(rec))
+	known := lists.Where(traits, func(text string) bool { return text != "" })
+	return human.Section{Only: human.OffTerminal, Notes: human.Say("Load: " + strings.Join(known, ", "))}
+}
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document {
@@ -58,7 +74,7 @@ func (r *Report) Document() *human.Document {
 		charts.Charts = []human.Chart{latencyChart(limited[0]+" against load", curves, limited[:1], objectives[:1])}
 		more = human.Section{Only: human.OffTerminal, Title: "All percentiles", Charts: []human.Chart{chart}}
 	}
-	doc.Sections = []human.Section{answer, charts, more, r.ratesSection()}
+	doc.Sections = []human.Section{answer, first.loadSection(), charts, more, r.ratesSection()}
 	replayed := lists.Map(r.Systems, func(s Record) tables.Replayed { return tables.Replayed{System: s.name(), Departures: s.Departures} })
 	doc.Sections = append(doc.Sections, tables.Departures(true, replayed...)...)
 	for _, s := range r.Systems {
