@@ -96,7 +96,7 @@ func TestTheManualFindsWhatWasPlanted(t *testing.T) {
 			`(?m)^- The big key ` + name["big key"],
 			`3,000 keys ` + name["no TTL"] + ` never expire`,
 		},
-		"keys --monitor":    {`(?m)^- The hot key ` + hotKey, `by requests, .* the key ` + name["hot key"]},
+		"keys --monitor":    {`(?m)^- The hot key ` + hotKey, `by requests, .* the key\s` + name["hot key"]},
 		"top":               {`key\n[^\n]* 25,000 +zset[^\n]*` + name["big key"]},
 		"top --monitor":     {`key\n[^\n]*` + name["hot key"]},
 		"balance":           {moves, `slot skew by bytes .* is 1\.[2-9]`},
