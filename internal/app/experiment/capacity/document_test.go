@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
@@ -35,8 +36,8 @@ func TestSeveralSystemsInOneChart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sections := found.(*Report).Document().Sections
-	chart, all := sections[1].Charts[0].(plot.Curves), sections[2].Charts[0].(plot.Curves)
+	sections := lists.Where(found.(*Report).Document().Sections, func(s human.Section) bool { return len(s.Charts) > 0 })
+	chart, all := sections[0].Charts[0].(plot.Curves), sections[1].Charts[0].(plot.Curves)
 	if len(chart.Lines) != 4 || len(all.Lines) != 12 || chart.Limits[0].At != 2000 ||
 		chart.Marks[2].At != 3000 || chart.Marks[3].At != 1500 {
 		t.Fatalf("want two curves of each system, the objective at 2000 µs, and their capacities: %+v", chart)
