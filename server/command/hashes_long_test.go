@@ -39,11 +39,11 @@ func longHashChanges() []string {
 		// It gets too many bytes.
 		"HSET h a " + long + " a " + long + "y b 1",
 		"EXPIREAT h 9000000000",
-		"HSET h b " + strings.Repeat(long, 39),
-		"HSET h b 2 c " + strings.Repeat(long, 30) + " d 3",
-		"HSET h d 4 e " + strings.Repeat(long, 30),
+		"HSET h b " + strings.Repeat(long, 79),
+		"HSET h b 2 c " + strings.Repeat(long, 60) + " d 3",
+		"HSET h d 4 e " + strings.Repeat(long, 60),
 		"DEL h",
-		"HSET h a " + strings.Repeat(long, 50),
+		"HSET h a " + strings.Repeat(long, 100),
 		"DEL h",
 
 		// It gets too many fields, or has them already.

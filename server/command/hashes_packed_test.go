@@ -269,8 +269,8 @@ func TestLongValuesStayPackedWithinLimits(t *testing.T) {
 		{10, 100, true},
 		{16, 100, true},
 		{17, 100, false},
-		{2, 2000, true},
-		{2, 2100, false},
+		{2, 4000, true},
+		{2, 4200, false},
 	} {
 		b := newTestContext(t, nil)
 		b.run("HSET h" + fields(test.fields, strings.Repeat("x", test.valueBytes)))
