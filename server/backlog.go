@@ -1,6 +1,9 @@
 package server
 
-import "slotbench/server/command"
+import (
+	"slotbench/internal/base/spare"
+	"slotbench/server/command"
+)
 
 // backlog holds the replies that a client's socket has not taken in their turn. They stay
 // in the buffers in which they were made, so a late reader causes no copies, and frees memory
@@ -11,8 +14,8 @@ type backlog struct {
 }
 
 type replyBlock struct {
-	unsent    []byte
-	heapBytes int
+	buffer []byte
+	unsent []byte // the end of buffer
 }
 
 // next returns the oldest replies that have not been written.
@@ -23,33 +26,46 @@ func (c *conn) next() []byte {
 	return c.out[c.sent:]
 }
 
+// maxWaitingOversize is how many times larger than its replies a buffer may be while they wait.
+// The output limit counts only the replies, so it would not bound such buffers.
+const maxWaitingOversize = 4
+
 // shelve moves c.out to the backlog, unless it is small.
-func (c *conn) shelve(account *command.ReplyAccount) {
-	if len(c.out) <= keepBytes || c.closed {
+func (c *conn) shelve(account *command.ReplyAccount, spares *spare.Pool) {
+	if c.closed {
 		return
 	}
-	block := replyBlock{c.out[c.sent:], cap(c.out)}
+	if cap(c.out) > max(keepBytes, maxWaitingOversize*len(c.out)) { // the loop has expected a longer reply
+		fitted := append(spares.Grow(nil, len(c.out)), c.out...)
+		spares.Put(c.out)
+		c.out = fitted
+	}
+	if len(c.out) <= keepBytes {
+		return
+	}
+	block := replyBlock{c.out, c.out[c.sent:]}
 	c.backlog.blocks = append(c.backlog.blocks, block)
 	c.backlog.bytes += len(block.unsent)
-	account.Hold(len(block.unsent), block.heapBytes)
+	account.Hold(len(block.unsent), cap(block.buffer))
 	c.out, c.sent, c.peak = nil, 0, 0
 }
 
 // advance removes n bytes from the first block.
-func (b *backlog) advance(n int, account *command.ReplyAccount) {
+func (b *backlog) advance(n int, account *command.ReplyAccount, spares *spare.Pool) {
 	first, freed := &b.blocks[0], 0
 	first.unsent = first.unsent[n:]
 	b.bytes -= n
 	if len(first.unsent) == 0 {
-		freed = first.heapBytes
+		freed = cap(first.buffer)
+		spares.Put(first.buffer)
 		*first = replyBlock{}
 		b.blocks = b.blocks[1:]
 	}
 	account.Release(n, freed)
 }
 
-func (b *backlog) discard(account *command.ReplyAccount) {
+func (b *backlog) discard(account *command.ReplyAccount, spares *spare.Pool) {
 	for b.bytes > 0 {
-		b.advance(len(b.blocks[0].unsent), account)
+		b.advance(len(b.blocks[0].unsent), account, spares)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"testing"
 
+	"slotbench/internal/base/spare"
 	"slotbench/internal/testkit"
 	"slotbench/server/command"
 )
@@ -16,6 +17,7 @@ func TestBacklogKeepsTheOrderAndCountsWhatWaits(t *testing.T) {
 	sizes := rand.New(random)
 	var c conn
 	var account command.ReplyAccount
+	spares := spare.Pool{LimitBytes: spareBytes}
 	var made, read []byte
 	for turn := 0; turn < 200 || c.pending() > 0; turn++ {
 		if turn < 200 {
@@ -25,8 +27,8 @@ func TestBacklogKeepsTheOrderAndCountsWhatWaits(t *testing.T) {
 		}
 		n := min(len(c.next()), sizes.IntN(keepBytes))
 		read = append(read, c.next()[:n]...)
-		c.written(n, &account)
-		c.shelve(&account)
+		c.written(n, &account, &spares)
+		c.shelve(&account, &spares)
 		waiting := len(made) - len(read)
 		if uncounted := waiting - int(account.Waiting()); c.pending() != waiting || uncounted < 0 || uncounted > keepBytes {
 			t.Fatalf("turn %d: %d bytes wait, %d are pending, %d are counted", turn, waiting, c.pending(), account.Waiting())
@@ -36,8 +38,8 @@ func TestBacklogKeepsTheOrderAndCountsWhatWaits(t *testing.T) {
 		t.Errorf("the replies have changed, or memory stays: %d blocks, %d bytes", len(c.backlog.blocks), cap(c.out))
 	}
 	c.out = made
-	c.shelve(&account)
-	if c.backlog.discard(&account); account.Waiting() != 0 {
+	c.shelve(&account, &spares)
+	if c.backlog.discard(&account, &spares); account.Waiting() != 0 {
 		t.Errorf("%d bytes count after the client has left", account.Waiting())
 	}
 }

@@ -31,6 +31,7 @@ var conformance = []struct {
 	{"BlockedClientsHangUp", blockedClientsHangUp},
 	{"SubscriberThatNeverReads", subscriberThatNeverReads},
 	{"UnreadRepliesLeaveWithTheirClient", unreadRepliesLeaveWithTheirClient},
+	{"RepliesHoldOnlyTheirOwnBytes", repliesHoldOnlyTheirOwnBytes},
 	{"MessagesPrecedeLaterReplies", messagesPrecedeLaterReplies},
 	{"SubscribersComeAndGo", subscribersComeAndGo},
 	{"SubscribersSeeOneOrder", subscribersSeeOneOrder},

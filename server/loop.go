@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/spare"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )
@@ -39,10 +40,12 @@ type loop struct {
 	free     []int        // indexes of the free entries in l.conns
 	count    atomic.Int64 // number of connections, including those on their way to the loop
 	ready    []*conn      // connections with input to read or to run
-	spare    []*conn      // the previous round's l.ready, whose memory is reused
+	served   []*conn      // the previous round's l.ready, whose memory is reused
 	dirty    []*conn      // connections with output
 	clean    []*conn      // the previous round's l.dirty, whose memory is reused
 	input    []byte
+	spares   spare.Pool
+	counted  spareCounts
 	batch    batch
 	workers  []*worker // idle
 	config   *Config   // the configuration for this round
@@ -76,7 +79,7 @@ type loop struct {
 }
 
 func newLoop(s *Server) (*loop, error) {
-	l := &loop{server: s, input: make([]byte, inputBytes)}
+	l := &loop{server: s, input: make([]byte, inputBytes), spares: spare.Pool{LimitBytes: spareBytes}}
 	l.buffers.Store(new(bufferSizes))
 	var err error
 	l.engine, err = s.ports.engine(l)
@@ -166,6 +169,7 @@ func (l *loop) round(woken bool) {
 		l.dropReplies()
 	}
 	l.flushDirty()
+	l.countSpares(l.counted.peakBytes)
 	l.context.Publish()
 	if now := l.nowMillis(); now-l.tidied >= housekeepMillis {
 		l.tidied = now
@@ -252,7 +256,7 @@ func (l *loop) close(c *conn) {
 	}
 	l.endPostponement(c)
 	l.unfeed(c)
-	c.backlog.discard(l.server.dispatcher.Replies())
+	c.backlog.discard(l.server.dispatcher.Replies(), &l.spares)
 	l.server.dispatcher.Leave(&c.client, l.nowMillis())
 	l.forget(c)
 	c.socket.close()

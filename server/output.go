@@ -53,6 +53,7 @@ func (l *loop) flush(c *conn) {
 	if l.failure != nil || !l.storeImported(c) {
 		return
 	}
+	c.guess.note(len(c.out), l.context.NowMillis)
 	account := l.server.dispatcher.Replies()
 	for written := 0; c.pending() > 0; {
 		n := 0
@@ -62,11 +63,11 @@ func (l *loop) flush(c *conn) {
 			l.touch(c)
 		}
 		if n <= 0 {
-			c.shelve(account)
+			c.shelve(account, &l.spares)
 			return
 		}
 		l.writes.Add(1)
-		c.written(n, account)
+		c.written(n, account, &l.spares)
 		written += n
 	}
 	switch {

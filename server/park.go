@@ -98,12 +98,13 @@ func (l *loop) resume(c *conn) {
 }
 
 // housekeep disconnects clients that were idle or too slow for too long, and
-// releases the buffers of idle clients. It also lets the engine do its
-// periodic work.
+// releases unused spares and the buffers of idle clients. It also lets the
+// engine do its periodic work.
 func (l *loop) housekeep(nowMillis int64) {
 	l.engine.tidy()
 	timeout := int64(l.config.TimeoutSeconds) * 1000
-	l.noHousekeeping = true
+	l.trimSpares()
+	l.noHousekeeping = l.spares.Bytes() == 0
 	sizes := new(bufferSizes)
 	defer l.buffers.Store(sizes)
 	for _, c := range l.conns {

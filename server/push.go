@@ -63,6 +63,7 @@ func (l *loop) deliverPushes(c *conn) {
 	if c.home.Load() != l || b.bytes.Load() == 0 && !b.overflowed.Load() {
 		return // a command has emptied the inbox, and the connection may have moved since
 	}
+	l.lendOutput(c)
 	for _, frame := range b.take() {
 		b.bytes.Add(-int64(len(frame)))
 		if c.closed || c.closing {

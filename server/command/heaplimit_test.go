@@ -56,3 +56,25 @@ func TestOnlyLastingMemoryEvicts(t *testing.T) {
 		t.Errorf("40 MiB of waiting replies count as %d bytes", b.excess()-before)
 	}
 }
+
+func TestSpareBuffersAreNoUsedMemory(t *testing.T) {
+	const mb = 1 << 20
+	b := newTestContext(t, nil)
+	b.measureMemory(memoryFigures{}, store.Footprint{}) // forget what the test process had at the start
+	for i, step := range []struct {
+		what                       string
+		live, spare, dropped, want int64
+	}{
+		{what: "at first", live: 5, want: 5},
+		{what: "a loop keeps buffers", live: 45, spare: 40, want: 5},
+		{what: "more have followed the collection", live: 45, spare: 20, want: 5},
+		{what: "other memory has grown", live: 72, want: 12},
+		{what: "the buffers were dropped after the collection", live: 72, spare: -60, dropped: 60, want: 12},
+	} {
+		b.Replies().AddSpares(int(step.spare*mb), step.dropped*mb)
+		used := b.measureMemory(memoryFigures{cycles: int64(i + 1), live: step.live * mb}, b.footprint())
+		if counted := b.countedBytes(); counted != step.want*mb || used != counted {
+			t.Errorf("%s: %d of %d MiB count, want %d for both", step.what, counted/mb, used/mb, step.want)
+		}
+	}
+}

@@ -17,7 +17,7 @@ const errOOM = "OOM command not allowed when used memory > 'maxmemory'."
 // Garbage does not count as used memory, since the Go runtime collects it when
 // it needs memory. As in Redis, neither do the changes that wait for a replica or
 // the disk, or the copies that a snapshot or a slot migration makes. Each eviction
-// would add to them. Nor does the memory of a running script count.
+// would add to them. Nor do spare buffers count, or the memory of a running script.
 type memoryLimit struct {
 	bytes   atomic.Int64 // maxmemory; 0: no limit
 	replies ReplyAccount
@@ -76,7 +76,8 @@ func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 		// Only bounds of the part that counts are known. It stays the same as
 		// long as it lies between them.
 		most := max(0, m.live-f.Objects-dropped-l.host.Load())
-		least := most - m.waiting
+		spare := l.replies.spare.Load()
+		least := most - m.waiting - spare
 		if m.cycles < l.copying.Load() {
 			least = 0
 		}
@@ -90,7 +91,7 @@ func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 		} else if max(others-before, before-others) >= noiseBytes {
 			l.others.Store(others)
 		}
-		exempt := most - others
+		exempt := most - others - spare
 		if exempt < noiseBytes {
 			exempt = 0
 		}

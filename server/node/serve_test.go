@@ -304,24 +304,27 @@ func keysExpireUnread(t *testing.T, start starter) {
 func servingAllocatesNothing(t *testing.T, start starter) {
 	testkit.NoRace(t, "it empties sync.Pool at random, which allocates")
 	c := dial(t, start(t, nil))
-	var round []byte
-	for i := range 32 {
-		round = resp.AppendCommand(round, "SET", fmt.Sprintf("key%d", i), strings.Repeat("v", 100))
-		round = resp.AppendCommand(round, "GET", fmt.Sprintf("key%d", i))
-	}
-	reply := make([]byte, 32*(len("+OK\r\n")+len(bulk(strings.Repeat("v", 100)))))
-	serve := func() {
-		if _, err := c.conn.Write(round); err != nil {
-			t.Fatal(err)
+	for _, load := range []struct{ keys, valueBytes int }{{32, 100}, {32, 4000}, {1, 200_000}} {
+		value := strings.Repeat("v", load.valueBytes)
+		var round []byte
+		for i := range load.keys {
+			round = resp.AppendCommand(round, "SET", fmt.Sprintf("key%d", i), value)
+			round = resp.AppendCommand(round, "GET", fmt.Sprintf("key%d", i))
 		}
-		if _, err := io.ReadFull(c.conn.Conn, reply); err != nil {
-			t.Fatal(err)
+		reply := make([]byte, load.keys*(len("+OK\r\n")+len(bulk(value))))
+		serve := func() {
+			if _, err := c.conn.Write(round); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := io.ReadFull(c.conn.Conn, reply); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	serve()
-	// The mean is rounded down. So with this many rounds, it hides the few allocations of
-	// background work, but not one in each round.
-	if n := testing.AllocsPerRun(400, serve); n > 0 {
-		t.Errorf("%v allocations for 64 commands, want 0", n)
+		serve()
+		// The mean is rounded down. So with this many rounds, it hides the few allocations of
+		// background work, but not one in each round.
+		if n := testing.AllocsPerRun(400, serve); n > 0 {
+			t.Errorf("%v allocations for SET and GET of %d values of %d bytes, want 0", n, load.keys, load.valueBytes)
+		}
 	}
 }
