@@ -85,11 +85,12 @@ detour.go describes how waiting requests are used to ask them.
   - Only a reply shows that a node is healthy. A stopped process still accepts connections.
   - Memory is bounded. If the queues exceed Options.QueueBytes, the phase is aborted and
     says so, unless it is capped (cap.go). In the steady state, a request allocates
-    nothing (TestSteadyStateAllocatesNothing), except within crypto/tls.
+    nothing (TestSteadyStateAllocatesNothing), except within crypto/tls. Long requests and
+    replies share the spare buffers of their worker (page.go, rest.go).
 
 # Processors
 
-Each worker has its own thread. The thread waits in system calls of at most ten
+With epoll, each worker has its own thread. The thread waits in system calls of at most ten
 milliseconds, without informing the Go scheduler. That is faster, because the scheduler
 need not give the thread's processor to another goroutine and back. But no other
 goroutine can use the processor in that time. Workers therefore wait in this way only if

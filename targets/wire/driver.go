@@ -171,9 +171,15 @@ func (d *Driver) threads(most int) int {
 // runWorker runs one worker's phase on a separate thread. The thread ends with
 // the goroutine, because its CPU affinity and time slice must not affect other
 // goroutines.
+//
+// A netLoop gets a thread only to be pinned. Without one, it runs on the thread that
+// has just read a reply, and no second thread must wake up before the reply is timed.
 func (d *Driver) runWorker(i int, p phase, all *shared, tally *request.Tally) error {
-	runtime.LockOSThread()
-	preferWaking()
+	l := d.loops[i]
+	if _, portable := l.(*netLoop); !portable || len(d.options.CPUs) > 0 {
+		runtime.LockOSThread()
+		preferWaking()
+	}
 	if cpus := d.options.CPUs; len(cpus) > 0 {
 		if err := pin(cpus[i%len(cpus)]); err != nil {
 			err = fmt.Errorf("wire: worker %d: pinning to CPU %d: %w", i, cpus[i%len(cpus)], err)
@@ -181,7 +187,6 @@ func (d *Driver) runWorker(i int, p phase, all *shared, tally *request.Tally) er
 			return err
 		}
 	}
-	l := d.loops[i]
 	waited := threadWaits()
 	before, cpu := l.now(), threadCPU()
 	l.state().run(l, p, all)

@@ -1,6 +1,9 @@
 package wire
 
-import "slotbench/internal/load/request"
+import (
+	"slotbench/internal/base/spare"
+	"slotbench/internal/load/request"
+)
 
 // flight is one request, from its creation until it is recorded. It keeps the
 // request's bytes until the reply, so that the request can be sent again after
@@ -103,13 +106,13 @@ type flightPool struct {
 
 // prepare prepares the pool for a phase. If the kind of loop changes, it
 // discards all flights.
-func (p *flightPool) prepare(closed bool) {
+func (p *flightPool) prepare(closed bool, spares *spare.Pool) {
 	if closed == (p.pages != nil) {
 		return
 	}
 	*p = flightPool{}
 	if closed {
-		p.pages = &pages{}
+		p.pages = &pages{spares: spares}
 	}
 }
 

@@ -28,6 +28,7 @@ func TestPortableEngine(t *testing.T) {
 		{"NobodyListens", TestNobodyListens},
 		{"ContextEnds", TestContextEndsAPhase},
 		{"LargeValues", TestLargeValuesBothWays},
+		{"MixedSizes", TestRepliesOfMixedSizesStayWhole},
 		{"Auth", TestAuthOverSockets},
 		{"HostNames", TestHostNamesAreResolved},
 	} {

@@ -1,5 +1,7 @@
 package wire
 
+import "slotbench/internal/base/spare"
+
 // page is a piece of memory that holds the bytes of successive requests. It is
 // reused when all of these requests have ended.
 type page struct {
@@ -10,7 +12,8 @@ type page struct {
 // pages holds the pages of a worker.
 type pages struct {
 	current *page
-	idle    []*page
+	idle    []*page // without memory, which is in spares
+	spares  *spare.Pool
 	// longest is the length of the longest request since the current page was
 	// started. prevLongest is the same for the previous page. The next page
 	// has room for several requests of this length, so that few requests need
@@ -21,7 +24,6 @@ type pages struct {
 const (
 	pageBytes  = 16 << 10
 	pageFrames = 4 // a new page has room for at least this many requests of the longest recent size
-	keptPages  = 64
 )
 
 // room returns the slice to which the caller must append the next request. It
@@ -40,20 +42,15 @@ func (r *pages) room() []byte {
 func (r *pages) begin() *page {
 	need := max(pageBytes, pageFrames*max(r.longest, r.prevLongest))
 	r.prevLongest, r.longest = r.longest, 0
-	last := r.current
-	r.current = nil
-	if last != nil && last.held == 0 {
-		r.keep(last)
+	if r.current != nil && r.current.held == 0 {
+		r.keep(r.current)
 	}
-	for n := len(r.idle); n > 0 && r.current == nil; n-- {
-		if free := r.idle[n-1]; cap(free.bytes) >= need {
-			r.current = free
-		}
-		r.idle = r.idle[:n-1]
+	if last := len(r.idle) - 1; last >= 0 {
+		r.current, r.idle = r.idle[last], r.idle[:last]
+	} else {
+		r.current = &page{}
 	}
-	if r.current == nil {
-		r.current = &page{bytes: make([]byte, 0, need)}
-	}
+	r.current.bytes = r.spares.Grow(nil, need)
 	return r.current
 }
 
@@ -83,8 +80,7 @@ func (r *pages) drop(c *page) {
 }
 
 func (r *pages) keep(c *page) {
-	c.bytes = c.bytes[:0]
-	if len(r.idle) < keptPages {
-		r.idle = append(r.idle, c)
-	}
+	r.spares.Put(c.bytes)
+	c.bytes = nil
+	r.idle = append(r.idle, c)
 }

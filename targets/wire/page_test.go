@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+
+	"slotbench/internal/base/spare"
 )
 
 // TestPagesKeepFramesApart creates and ends requests of all lengths in random
@@ -12,7 +14,8 @@ import (
 func TestPagesKeepFramesApart(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	h := flightPool{}
-	h.prepare(true)
+	spares := spare.Pool{LimitBytes: spareBytes}
+	h.prepare(true, &spares)
 	type sent struct {
 		f    *flight
 		want []byte
@@ -40,7 +43,7 @@ func TestPagesKeepFramesApart(t *testing.T) {
 	for _, s := range out {
 		h.put(s.f)
 	}
-	if held := h.pages.current.held; held != 0 || len(h.pages.idle) > keptPages {
-		t.Errorf("after all flights ended, %d frames are held and %d pages idle; want 0 and at most keptPages", held, len(h.pages.idle))
+	if held := h.pages.current.held; held != 0 || spares.Bytes() > 2<<20 {
+		t.Errorf("after all flights ended, %d frames are held and %d bytes spare; want 0 and at most 2 MiB", held, spares.Bytes())
 	}
 }

@@ -42,6 +42,7 @@ func TestEventLoopWithTLS(t *testing.T) {
 			"NobodyListens": TestNobodyListens,
 			"ContextEnds":   TestContextEndsAPhase,
 			"LargeValues":   TestLargeValuesBothWays,
+			"MixedSizes":    TestRepliesOfMixedSizesStayWhole,
 			"Phases":        TestPhasesReuseOpenConnections,
 			"Auth":          TestAuthOverSockets,
 			"ConnectFirst":  TestConnectBeforeTheLoad,
