@@ -59,7 +59,11 @@ func (b *backlog) advance(n int, account *command.ReplyAccount, spares *spare.Po
 		freed = cap(first.buffer)
 		spares.Put(first.buffer)
 		*first = replyBlock{}
-		b.blocks = b.blocks[1:]
+		if len(b.blocks) == 1 {
+			b.blocks = b.blocks[:0] // keeps the room for the next block
+		} else {
+			b.blocks = b.blocks[1:]
+		}
 	}
 	account.Release(n, freed)
 }

@@ -90,7 +90,8 @@ func (p *pipe) read() {
 		case p.taken == len(p.in) && n > 0: // the loop has received all of p.in: swap the buffers instead of copying
 			p.in, buffer, p.taken = buffer[:n], p.in[:cap(p.in)], 0
 		default:
-			p.in = append(p.in, buffer[:n]...)
+			unread := p.in[:copy(p.in, p.in[p.taken:])]
+			p.in, p.taken = appendPiped(unread, buffer[:n]), 0
 		}
 		switch {
 		case err == nil || p.closed:
@@ -126,13 +127,13 @@ func grown(buffer []byte) []byte {
 	return buffer
 }
 
-// kept returns an empty buffer with the same memory, or nil if the buffer is
-// too large to keep.
-func kept(buffer []byte) []byte {
-	if cap(buffer) > keepBytes {
-		return nil
+// appendPiped is like append, but makes no buffer of more than pipeBytes, so that the pipe may
+// keep it. The data must fit into that size.
+func appendPiped(buffer, data []byte) []byte {
+	if size := len(buffer) + len(data); size > cap(buffer) {
+		buffer = append(make([]byte, 0, min(max(size, 2*cap(buffer)), pipeBytes)), buffer...)
 	}
-	return buffer[:0]
+	return append(buffer, data...)
 }
 
 func (p *pipe) receive(into []byte) int {
@@ -144,7 +145,7 @@ func (p *pipe) receive(into []byte) int {
 	case n == 0 && p.state != 0:
 		return connEnded
 	case p.taken == len(p.in):
-		p.in, p.taken = kept(p.in), 0
+		p.in, p.taken = p.in[:0], 0
 	}
 	p.room.Signal()
 	return n
@@ -157,7 +158,7 @@ func (p *pipe) send(from []byte) int {
 		return connEnded
 	}
 	n := min(len(from), pipeBytes-len(p.out))
-	p.out = append(p.out, from[:n]...)
+	p.out = appendPiped(p.out, from[:n])
 	if n > 0 && !p.writing {
 		p.writing = true
 		p.running.Add(1)
@@ -182,7 +183,7 @@ func (p *pipe) write() {
 			p.state |= ended | broken
 		}
 	}
-	p.sending, p.out = kept(p.sending), kept(p.out)
+	p.sending, p.out = p.sending[:0], p.out[:0]
 	p.writing = false
 	p.signal()
 	closed := p.closed
