@@ -61,18 +61,26 @@ func TestSpareBuffersAreNoUsedMemory(t *testing.T) {
 	const mb = 1 << 20
 	b := newTestContext(t, nil)
 	b.measureMemory(memoryFigures{}, store.Footprint{}) // forget what the test process had at the start
-	for i, step := range []struct {
+	cycles := int64(0)
+	for _, step := range []struct {
 		what                       string
 		live, spare, dropped, want int64
+		uncollected                bool
 	}{
 		{what: "at first", live: 5, want: 5},
 		{what: "a loop keeps buffers", live: 45, spare: 40, want: 5},
 		{what: "more have followed the collection", live: 45, spare: 20, want: 5},
 		{what: "other memory has grown", live: 72, want: 12},
 		{what: "the buffers were dropped after the collection", live: 72, spare: -60, dropped: 60, want: 12},
+		{what: "buffers are in use", live: 72, want: 72},
+		{what: "some have become spare", live: 72, spare: 25, want: 47},
+		{what: "the others have, after the last collection", live: 72, spare: 35, uncollected: true, want: 12},
 	} {
 		b.Replies().AddSpares(int(step.spare*mb), step.dropped*mb)
-		used := b.measureMemory(memoryFigures{cycles: int64(i + 1), live: step.live * mb}, b.footprint())
+		if !step.uncollected {
+			cycles++
+		}
+		used := b.measureMemory(memoryFigures{cycles: cycles, live: step.live * mb}, b.footprint())
 		if counted := b.countedBytes(); counted != step.want*mb || used != counted {
 			t.Errorf("%s: %d of %d MiB count, want %d for both", step.what, counted/mb, used/mb, step.want)
 		}

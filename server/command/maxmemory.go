@@ -24,6 +24,7 @@ type memoryLimit struct {
 	// others is the memory in use besides the store and those replies, as garbage
 	// collections have measured it.
 	others  atomic.Int64
+	found   atomic.Int64 // the same as the last collection has found it, with all that does not count
 	rise    atomic.Int64 // the higher value of others that awaits confirmRise; 0: none
 	exempt  atomic.Int64 // further memory outside the store, which does not count for the limit
 	host    atomic.Int64 // memory that the server needs only because the host is large
@@ -76,6 +77,7 @@ func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 		// Only bounds of the part that counts are known. It stays the same as
 		// long as it lies between them.
 		most := max(0, m.live-f.Objects-dropped-l.host.Load())
+		l.found.Store(most)
 		spare := l.replies.spare.Load()
 		least := most - m.waiting - spare
 		if m.cycles < l.copying.Load() {
@@ -98,7 +100,23 @@ func (d *Dispatcher) measureMemory(m memoryFigures, f store.Footprint) int64 {
 		l.exempt.Store(exempt)
 		l.cycles.Store(m.cycles)
 	}
+	l.discountSpares()
 	return d.countedBytes() + l.exempt.Load()
+}
+
+// discountSpares stops counting the buffers that a collection has found in use, and that have
+// become spare since. They are no garbage, so no further collection would correct that. The
+// spares may also be newer than the collection, so the memory of an empty server stays.
+func (l *memoryLimit) discountSpares() {
+	spare := l.replies.spare.Load()
+	if spare < noiseBytes {
+		return
+	}
+	most := max(emptyBytes, l.found.Load()-spare)
+	if l.others.Load() >= most+noiseBytes {
+		l.others.Store(most)
+	}
+	l.exempt.Store(min(l.exempt.Load(), max(0, most-l.others.Load())))
 }
 
 // confirmRise lets the rise that the last collection has found count, up to a value. Until
