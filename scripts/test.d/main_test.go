@@ -54,6 +54,11 @@ func TestReport(t *testing.T) {
 			wantOutput: "---- p TestE\n    e_test.go:5: got 1, want 2\n",
 			wantError:  "failed: p",
 		},
+		"a crash after another test has passed is shown": {
+			events:     slices.Concat(ended("TestI", "pass", "chatter", "--- PASS: TestI (0.00s)", "WARNING: DATA RACE"), packageFails),
+			wantOutput: "---- p\nWARNING: DATA RACE\n",
+			wantError:  "failed: p",
+		},
 		"a crash shows the test that never ended": {
 			events:     slices.Concat(passes, ended("TestF", "cont", "panic: test timed out"), packageFails),
 			wantOutput: "---- p TestF\npanic: test timed out\n",

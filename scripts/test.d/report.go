@@ -98,6 +98,7 @@ func (t *tally) add(e event) {
 }
 
 func (t *tally) endTest(id test, outcome string) {
+	t.passOnLaterOutput(id)
 	switch outcome {
 	case "pass":
 		t.passed++
@@ -113,6 +114,19 @@ func (t *tally) endTest(id test, outcome string) {
 			t.linuxOnly++
 		} else {
 			t.lacking[id] = reason
+		}
+	}
+}
+
+// passOnLaterOutput gives a package the output that has followed a test's success. go test
+// attributes it to that test, but it may be the crash or the data race of a parallel one.
+func (t *tally) passOnLaterOutput(id test) {
+	lines := t.running[id]
+	for i, line := range lines {
+		if line = strings.TrimSpace(line); strings.HasPrefix(line, "--- PASS: ") || strings.HasPrefix(line, "--- SKIP: ") {
+			pkg := test{pkg: id.pkg}
+			t.running[pkg] = append(t.running[pkg], lines[i+1:]...)
+			return
 		}
 	}
 }
