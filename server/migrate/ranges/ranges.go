@@ -133,7 +133,7 @@ type Moves struct {
 	dispatcher *command.Dispatcher
 	ctx        context.Context
 	end        context.CancelFunc
-	running    sync.WaitGroup
+	running    goroutines
 	changed    chan struct{} // wakes Moves.watch after a change of the topology, or when a migration begins
 
 	// receivers holds, for each slot, the migration that needs the slot's
