@@ -6,8 +6,8 @@ import (
 )
 
 // backlog holds the replies that a client's socket has not taken in their turn. They stay
-// in the buffers in which they were made, so a late reader causes no copies, and frees memory
-// as it reads.
+// in the buffers in which they were made, unless those are far too large. So a late reader
+// seldom causes a copy, and frees memory as it reads.
 type backlog struct {
 	blocks []replyBlock
 	bytes  int // that wait in all blocks

@@ -24,7 +24,7 @@ type memoryLimit struct {
 	// others is the memory in use besides the store and those replies, as garbage
 	// collections have measured it.
 	others  atomic.Int64
-	found   atomic.Int64 // the same as the last collection has found it, with all that does not count
+	found   atomic.Int64 // others plus exempt memory and spare buffers, as of the last collection
 	rise    atomic.Int64 // the higher value of others that awaits confirmRise; 0: none
 	exempt  atomic.Int64 // further memory outside the store, which does not count for the limit
 	host    atomic.Int64 // memory that the server needs only because the host is large
