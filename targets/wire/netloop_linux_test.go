@@ -1,8 +1,11 @@
 package wire
 
 import (
+	"syscall"
 	"testing"
 
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/resp"
 	"slotbench/internal/testkit"
 )
 
@@ -33,5 +36,40 @@ func TestPortableEngine(t *testing.T) {
 		{"HostNames", TestHostNamesAreResolved},
 	} {
 		t.Run(test.name, test.run)
+	}
+}
+
+// countingSocket counts the writes of a directWriter.
+type countingSocket struct {
+	syscall.RawConn
+	writes int
+}
+
+func (s *countingSocket) Control(write func(fd uintptr)) error {
+	s.writes++
+	return s.RawConn.Control(write)
+}
+
+// TestPortableLoopWritesShortRequestsItself guards the reported latency, which would include
+// the time to wake another goroutine.
+func TestPortableLoopWritesShortRequestsItself(t *testing.T) {
+	const requests = 20
+	frame := resp.AppendCommand(nil, "SET", "k", "v")
+	d := drive(t, serveFixed(t, len(frame), []byte("+OK\r\n")), nil, Options{Timeout: testkit.Timeout, Portable: true})
+	send := func() {
+		streams := []request.Stream{{Source: &cannedSource{frame, requests}}}
+		sink, _ := run(t, d, request.Load{Connections: 1, Pipeline: 1, DrainNanos: int64(testkit.Timeout), Streams: streams})
+		if got := sink.statuses(); got[request.OK] != requests {
+			t.Fatalf("statuses %v, want %d OK", got, requests)
+		}
+	}
+	send() // opens the connection
+	loop := d.loops[0].(*netLoop)
+	direct := loop.links[loop.number].direct
+	counted := &countingSocket{RawConn: direct.raw}
+	direct.raw = counted
+	send()
+	if counted.writes != requests {
+		t.Errorf("the loop has written %d of %d requests itself", counted.writes, requests)
 	}
 }
