@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 	"testing"
+	"time"
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
@@ -87,5 +88,34 @@ func TestKeysAtStartCountsWhatThePreloadLeaves(t *testing.T) {
 	}
 	if got := w.KeysAtStart(0); got != w.Preloaded() {
 		t.Errorf("without a rate: %d keys, want %d", got, w.Preloaded())
+	}
+}
+
+func TestSkippedGapsChangeNoLife(t *testing.T) {
+	const keys, ratePerSec = 500, 50
+	replaces := Mix{Command: "SET", TTL: "10s:1,30s:1"}
+	for name, operations := range map[string][]Mix{
+		"every write replaces the life": {replaces},
+		"some writes remove the TTL":    {replaces, {Command: "GETSET {key} {value}"}},
+		"some act only on missing keys": {replaces, {Name: "add", Command: "SET {key} {value} NX EX 20"}},
+		"some act only on live keys":    {replaces, {Command: "GETEX", TTL: "20s"}},
+	} {
+		spec := Spec{Name: "w", Keys: keys, Families: []Family{{Name: "k", Key: "k:%d"}}, Operations: operations}
+		w, err := spec.Compile(Options{Seed: 1})
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		f := &w.families[0]
+		var got []time.Duration
+		for n := range f.keys {
+			got = append(got, w.preloadedLife(f, n, ratePerSec))
+		}
+		f.lives.remembers = true // now every gap is simulated
+		for n := range f.keys {
+			if want := w.preloadedLife(f, n, ratePerSec); got[n] != want {
+				t.Errorf("%s: key %d lives for %v, want %v", name, n, got[n], want)
+				break
+			}
+		}
 	}
 }
