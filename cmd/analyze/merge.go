@@ -39,7 +39,7 @@ A summary file names only the heaviest keys and hash tags. With --no-names it
 names none. All files must be made with the same filters, --db and --sample.
 Files that are damaged, or were given twice, are left out and reported.
 
-"` + shell.Program("analyze") + ` help keyspace-details" says what a summary file holds.
+"` + shell.Program("analyze") + ` help keyspace-inputs" says what a summary file holds.
 
 Exit status: as for analyze keys.`
 
