@@ -4,12 +4,11 @@
 package bycommand
 
 import (
-	"cmp"
-
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/combine"
 )
 
 // System is a side of a comparison, a point of a sweep, or a single run.
@@ -69,15 +68,12 @@ func (s *System) combine(runs []results.Operation) results.Operation {
 
 // rate returns the typical value of a rate that each run has or, if they are pooled, its mean over their time.
 func (s *System) rate(perSec func(*results.Record) float64) float64 {
-	if !s.Pooled {
-		return typical(lists.Map(s.Runs, perSec))
+	rates := lists.Map(s.Runs, perSec)
+	seconds := lists.Map(s.Runs, func(rec *results.Record) float64 { return rec.Totals.Seconds })
+	if !s.Pooled || lists.Sum(seconds) == 0 {
+		return combine.Typical(rates)
 	}
-	var count, seconds float64
-	for _, rec := range s.Runs {
-		count += perSec(rec) * rec.Totals.Seconds
-		seconds += rec.Totals.Seconds
-	}
-	return count / cmp.Or(seconds, 1)
+	return combine.Mean(rates, seconds)(combine.Once(len(rates)))
 }
 
 // isLowerBound reports whether a latency of the command may be higher than it was measured.

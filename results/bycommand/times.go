@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/combine"
 )
 
 // times holds the latencies of a command in the runs that have any.
@@ -48,7 +49,7 @@ func (t *times) combined(pooled bool) results.Latency {
 }
 
 func (t *times) ofTypicalRun() results.Latency {
-	of := func(metric string) float64 { return typical(lists.Map(t.runs, assess.Named(metric).Of)) }
+	of := func(metric string) float64 { return combine.Typical(lists.Map(t.runs, assess.Named(metric).Of)) }
 	return results.Latency{
 		Mean:  of("mean"),
 		P50:   of("p50"),

@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/combine"
 	"slotbench/results/heads"
 	"slotbench/results/tables"
 )
@@ -399,9 +400,9 @@ func newFigure(m *Metric, values, logs []float64, allPositive bool, seed uint64)
 		f.Center = lists.Median(values)
 		return f
 	}
-	where := location(logs, seed)
-	f.Center = exp(where.estimate)
+	f.Center = combine.Typical(values)
 	if len(values) >= MinRuns {
+		where := location(logs, seed)
 		f.Interval = &Interval{Low: exp(where.interval.Low), High: exp(where.interval.High)}
 	}
 	return f

@@ -14,6 +14,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/results"
+	"slotbench/results/combine"
 )
 
 // side returns n runs of an open loop. Their latencies are multiplied by the
@@ -274,7 +275,7 @@ func TestUncountedRequestsMakeNoClaim(t *testing.T) {
 	}
 }
 
-// TestMedianOfPairs checks medianOf against the median of an explicit list of
+// TestMedianOfPairs checks Pairs.Median against the median of an explicit list of
 // all resampled pairs.
 func TestMedianOfPairs(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
@@ -297,7 +298,7 @@ func TestMedianOfPairs(t *testing.T) {
 				}
 			}
 		}
-		if got, want := medianOf(pairsOf(a, b), timesA, timesB), lists.Median(all); got != want {
+		if got, want := combine.Differences(a, b).Median(timesA, timesB), lists.Median(all); got != want {
 			t.Fatalf("a %v × %v, b %v × %v: median %g, want %g", a, timesA, b, timesB, got, want)
 		}
 	}

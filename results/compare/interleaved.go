@@ -2,21 +2,16 @@ package compare
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
-	"sort"
-
-	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/base/dist"
-	"slotbench/internal/base/hdr"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/combine"
 	"slotbench/results/tables"
 )
 
@@ -52,15 +47,11 @@ func inTurns(base, other *Summary) (a, b []*results.Record, ok bool) {
 	return a, b, true
 }
 
-// pool returns the value of a metric in a bootstrap sample in which run i
-// occurs times[i] times.
-type pool func(times []int) float64
-
 // poolOf returns a function that computes the metric m from the sums of several
 // runs.
-func poolOf(m *Metric, runs []*results.Record) (pool, error) {
+func poolOf(m *Metric, runs []*results.Record) (combine.Pool, error) {
 	if share, histogram := m.def.Percentile(); share > 0 {
-		return quantileOf(runs, share, histogram)
+		return combine.Quantile(runs, share, histogram)
 	}
 	// The other metrics are quotients: divide the sum of all numerators by
 	// the sum of all denominators.
@@ -76,74 +67,19 @@ func poolOf(m *Metric, runs []*results.Record) (pool, error) {
 			weights[i] = 1
 		}
 	}
-	return func(times []int) float64 {
-		var sum, weight float64
-		for i, n := range times {
-			sum += float64(n) * weights[i] * values[i]
-			weight += float64(n) * weights[i]
-		}
-		return sum / weight
-	}, nil
-}
-
-// quantileOf returns a function that computes a quantile of all requests in a
-// bootstrap sample. share is the quantile, such as 0.99.
-func quantileOf(runs []*results.Record, share float64, text func(*results.Record) string) (pool, error) {
-	bars := make([][]hdrhistogram.Bar, len(runs))
-	var nanos []int64 // every latency that occurs in any run, in ascending order
-	for i, r := range runs {
-		h, err := results.Histogram(text(r))
-		if err != nil {
-			return nil, err
-		}
-		if h == nil {
-			return nil, errors.New("a run has no times")
-		}
-		bars[i] = hdr.Bars(h)
-		for _, bar := range bars[i] {
-			nanos = append(nanos, bar.To)
-		}
-	}
-	slices.Sort(nanos)
-	nanos = slices.Compact(nanos)
-	atLeast := lists.Map(bars, func(run []hdrhistogram.Bar) []int64 { return countAtLeast(run, nanos) })
-	return func(times []int) float64 {
-		requests := func(from int) (sum float64) { // counts the sample's requests that took at least nanos[from]
-			for i, n := range times {
-				sum += float64(int64(n) * atLeast[i][from])
-			}
-			return sum
-		}
-		tail := requests(0) * (1 - share)
-		beyond := sort.Search(len(nanos), func(from int) bool { return requests(from) <= tail })
-		return float64(nanos[max(0, beyond-1)]) / 1e3
-	}, nil
-}
-
-// countAtLeast returns, for each latency in nanos, how many requests took at
-// least that long. Both bars and nanos must be in ascending order.
-func countAtLeast(bars []hdrhistogram.Bar, nanos []int64) []int64 {
-	counts, sum := make([]int64, len(nanos)), int64(0)
-	for i, least := range slices.Backward(nanos) {
-		for len(bars) > 0 && bars[len(bars)-1].To >= least {
-			sum += bars[len(bars)-1].Count
-			bars = bars[:len(bars)-1]
-		}
-		counts[i] = sum
-	}
-	return counts
+	return combine.Mean(values, weights), nil
 }
 
 // together returns the logarithm of b/a with its interval. Each bootstrap
 // sample draws groups with replacement.
-func together(a, b pool, groups int, seed uint64) shift {
+func together(a, b combine.Pool, groups int, seed uint64) shift {
 	random := rand.New(rand.NewPCG(seed, 2))
 	times, estimates := make([]int, groups), make([]float64, turnReplicates)
 	for i := range estimates {
 		draw(times, random)
 		estimates[i] = math.Log(b(times) / a(times))
 	}
-	all := ones(groups)
+	all := combine.Once(groups)
 	return stretched(math.Log(b(all)/a(all)), estimates, groups)
 }
 

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -10,8 +9,8 @@ import (
 	"gonum.org/v1/gonum/stat/combin"
 
 	"slotbench/internal/base/dist"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
+	"slotbench/results/combine"
 )
 
 // The parameters of intervals.
@@ -67,16 +66,16 @@ func distanceIn(replicates int, a, b []float64, seed uint64) shift {
 	// uncertainty comes from the 5.
 	n := float64(min(len(a), len(b)))
 	freedom := 2 * (n - 1)
-	pairs := pairsOf(a, b)
+	pairs := combine.Differences(a, b)
 	random := rand.New(rand.NewPCG(seed, 0))
 	timesA, timesB := make([]int, len(a)), make([]int, len(b))
 	estimates := make([]float64, replicates)
 	for i := range estimates {
 		draw(timesA, random)
 		draw(timesB, random)
-		estimates[i] = medianOf(pairs, timesA, timesB)
+		estimates[i] = pairs.Median(timesA, timesB)
 	}
-	s := expanded(medianOf(pairs, ones(len(a)), ones(len(b))), estimates, n, freedom)
+	s := expanded(pairs.Median(combine.Once(len(a)), combine.Once(len(b))), estimates, n, freedom)
 	if s.half == 0 && s.estimate != 0 {
 		s.p = leastP(len(a), len(b))
 	}
@@ -93,62 +92,17 @@ func leastP(a, b int) float64 {
 // location returns the location of the runs x: the median of the means of all
 // pairs, with an interval as in distance.
 func location(x []float64, seed uint64) shift {
-	negative := lists.Map(x, func(v float64) float64 { return -v })
-	pairs := pairsOf(negative, x) // x[j] - (-x[i]) is twice the mean of a pair
-	for i := range pairs {
-		pairs[i].difference /= 2
-	}
+	pairs := combine.Means(x)
 	random := rand.New(rand.NewPCG(seed, 1))
 	times := make([]int, len(x))
 	estimates := make([]float64, replicates)
 	for i := range estimates {
 		draw(times, random)
-		estimates[i] = medianOf(pairs, times, times)
+		estimates[i] = pairs.Median(times, times)
 	}
-	all := ones(len(x))
-	return expanded(medianOf(pairs, all, all), estimates, float64(len(x)), float64(len(x)-1))
+	all := combine.Once(len(x))
+	return expanded(pairs.Median(all, all), estimates, float64(len(x)), float64(len(x)-1))
 }
-
-// pair is run i of one side and run j of the other.
-type pair struct {
-	difference float64
-	i, j       int32
-}
-
-// pairsOf returns all pairs, the smallest difference first.
-func pairsOf(a, b []float64) []pair {
-	pairs := make([]pair, 0, len(a)*len(b))
-	for i, x := range a {
-		for j, y := range b {
-			pairs = append(pairs, pair{y - x, int32(i), int32(j)})
-		}
-	}
-	slices.SortFunc(pairs, func(p, q pair) int { return cmp.Compare(p.difference, q.difference) })
-	return pairs
-}
-
-// medianOf returns the median difference of a resample, in which run i of the
-// first side occurs timesA[i] times. All resamples use the same sorted pairs.
-func medianOf(pairs []pair, timesA, timesB []int) float64 {
-	all := lists.Sum(timesA) * lists.Sum(timesB)
-	seen := 0
-	for k, p := range pairs {
-		seen += timesA[p.i] * timesB[p.j]
-		if 2*seen > all {
-			return p.difference
-		}
-		if 2*seen == all {
-			for _, next := range pairs[k+1:] {
-				if timesA[next.i]*timesB[next.j] > 0 {
-					return (p.difference + next.difference) / 2
-				}
-			}
-		}
-	}
-	return pairs[len(pairs)-1].difference
-}
-
-func ones(n int) []int { return slices.Repeat([]int{1}, n) }
 
 // draw chooses len(times) runs at random with replacement, and counts in times
 // how often each was chosen.

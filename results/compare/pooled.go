@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/base/dist"
 	"slotbench/results"
+	"slotbench/results/combine"
 )
 
 // Pooled is a metric of all requests of several runs together. It is for rounds:
@@ -34,7 +35,7 @@ func Pool(m *Metric, runs []*results.Record) (*Pooled, error) {
 	if err != nil {
 		return nil, err
 	}
-	times := ones(len(runs))
+	times := combine.Once(len(runs))
 	p := &Pooled{Value: value(times)}
 	if math.IsNaN(p.Value) || math.IsInf(p.Value, 0) {
 		return nil, errors.New("the runs have no " + m.Title)
