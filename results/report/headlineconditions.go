@@ -18,7 +18,7 @@ import (
 
 // trait words a condition of a run. It returns "" if the run lacks it. The lines above the
 // table have the conditions that all systems share, and its rows the others.
-type trait func(*results.Record) string
+type trait = sent.Trait
 
 var (
 	workloadTraits = []trait{func(rec *results.Record) string { return rec.Name }, sent.Mix, sent.Keys, sent.Alive, sent.Popularity, sent.Values}
@@ -31,7 +31,7 @@ func (h *headline) conditions(room squeeze) []human.Line {
 	if h.columns[0].brief {
 		traits = []trait{sent.Mix, sent.Keys, sent.Alive, sent.Values, clientsAndPipeline}
 	}
-	load := "Load: " + cmp.Or(h.sharedText(traits...), human.None)
+	load := "Load: " + cmp.Or(h.shared(traits...), human.None)
 	if h.all(closedLoop) && !h.isOneRun() { // whose remark says it
 		load = clauses(load, "closed loop")
 	}
@@ -53,7 +53,7 @@ func (h *headline) conditions(room squeeze) []human.Line {
 	}
 	lines := human.Say(load)
 	systems := labelled("servers", strings.Join(h.columns[0].head.Shared, ", "))
-	if second := clauses(systems, labelled("CPUs", h.sharedText(cpuTraits...)), h.rateChoice()); second != "" && room < withoutConditions {
+	if second := clauses(systems, labelled("CPUs", h.shared(cpuTraits...)), h.rateChoice()); second != "" && room < withoutConditions {
 		lines = append(lines, human.Say(upperFirst(second))...)
 	}
 	return lines
@@ -71,19 +71,11 @@ func (h *headline) durationText() string {
 	}
 }
 
-// sharedText lists the traits that all systems have in common.
-func (h *headline) sharedText(traits ...trait) string {
-	return listed(lists.Map(traits, func(describe trait) string { return h.shared(describe) }), ", ")
-}
+// firstRuns returns a run of each system.
+func (h *headline) firstRuns() []*results.Record { return lists.Map(h.columns, (*column).first) }
 
-// shared returns a trait if all systems have the same, or else "".
-func (h *headline) shared(describe trait) string {
-	text := describe(h.columns[0].first())
-	if h.all(func(rec *results.Record) bool { return describe(rec) == text }) {
-		return text
-	}
-	return ""
-}
+// shared lists the traits that all systems have in common.
+func (h *headline) shared(traits ...trait) string { return sent.Shared(traits, h.firstRuns()...) }
 
 // ownRow returns a row with the traits in which the systems differ. One that an older record lacks makes no row.
 func (h *headline) ownRow(title string, traits []trait) row {
@@ -94,7 +86,7 @@ func (h *headline) ownRow(title string, traits []trait) row {
 	if !slices.ContainsFunc(traits, differs) {
 		return row{}
 	}
-	own := slices.DeleteFunc(slices.Clone(traits), func(describe trait) bool { return h.shared(describe) != "" })
+	own := sent.Differing(traits, h.firstRuns()...)
 	return h.words(title, strings.ToLower(title), func(c *column) string {
 		return listed(lists.Map(own, func(describe trait) string { return describe(c.first()) }), ","+softBreak)
 	})

@@ -31,7 +31,7 @@ func (r *Result) overviews() []human.Section {
 }
 
 // loadTraits word the properties of a load.
-var loadTraits = []func(*results.Record) string{
+var loadTraits = []sent.Trait{
 	func(rec *results.Record) string { return rec.Name },
 	sent.Mix, sent.Keys, sent.Popularity, sent.Values,
 	func(rec *results.Record) string { return human.Counted(rec.Config.Connections, "client") },
@@ -54,13 +54,7 @@ func paceText(rec *results.Record) string {
 // sharedLoad says what all points were sent, and for how long.
 func (r *Result) sharedLoad() string {
 	runs := slices.Concat(lists.Map(r.points(), func(p Point) []*results.Record { return p.runs })...)
-	var shared []string
-	for _, describe := range loadTraits {
-		if texts := slices.Compact(lists.Map(runs, describe)); len(texts) == 1 && texts[0] != "" {
-			shared = append(shared, texts[0])
-		}
-	}
-	text := fmt.Sprintf("Load: %s; %s of each point", strings.Join(shared, ", "), human.Counted(max(1, r.Rounds), "run"))
+	text := fmt.Sprintf("Load: %s; %s of each point", sent.Shared(loadTraits, runs...), human.Counted(max(1, r.Rounds), "run"))
 	if duration := sent.Duration(runs...); duration != "" {
 		text += "; measured for " + duration + " per run"
 	}
