@@ -1,7 +1,9 @@
 package buildinfo
 
 import (
+	"os"
 	"runtime/debug"
+	"strings"
 	"testing"
 )
 
@@ -14,17 +16,34 @@ func TestVersionOfABuild(t *testing.T) {
 		settings []debug.BuildSetting
 		want     string
 	}{
-		{"", nil, "(devel)"},
-		{"(devel)", nil, "(devel)"},
+		{"", nil, sourceVersion},
+		{"(devel)", nil, sourceVersion},
 		{"v1.2.3", nil, "v1.2.3"},
 		{"v1.2.3", []debug.BuildSetting{revision, clean}, "v1.2.3"},
 		{"v1.2.3+dirty", []debug.BuildSetting{revision, changed}, "v1.2.3+dirty"},
-		{"(devel)", []debug.BuildSetting{revision, clean}, "0123456789ab"},
-		{"", []debug.BuildSetting{revision, changed}, "0123456789ab+dirty"},
+		{"(devel)", []debug.BuildSetting{revision, clean}, sourceVersion + "+0123456789ab"},
+		{"", []debug.BuildSetting{revision, changed}, sourceVersion + "+0123456789ab.dirty"},
+		{"v1.2.3-rc.1", []debug.BuildSetting{revision, clean}, "v1.2.3-rc.1"},
+		{"v0.0.0-20270102150405-0123456789ab", nil, sourceVersion + "+0123456789ab"},
+		// The tags of earlier commits do not count.
+		{"v9.0.1-0.20270102150405-0123456789ab", []debug.BuildSetting{revision, clean}, sourceVersion + "+0123456789ab"},
+		{"v9.0.0-rc.1.0.20270102150405-0123456789ab+dirty", []debug.BuildSetting{revision, changed}, sourceVersion + "+0123456789ab.dirty"},
 	} {
 		info := &debug.BuildInfo{Main: debug.Module{Version: c.module}, Settings: c.settings}
 		if got := versionIn(info); got != c.want {
 			t.Errorf("module %q, settings %v: %q, want %q", c.module, c.settings, got, c.want)
 		}
+	}
+}
+
+func TestTheUpgradeStepsLeadToThisVersion(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/upgrading.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, sections, _ := strings.Cut(string(page), "\n## ")
+	heading, _, _ := strings.Cut(sections, "\n")
+	if want := "To " + sourceVersion + ", from "; !strings.HasPrefix(heading, want) {
+		t.Errorf("the first section of upgrading.md is %q, want one that begins with %q", heading, want)
 	}
 }
