@@ -3,6 +3,9 @@ package main
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -80,6 +83,44 @@ func TestComparisonsSeeEachFlag(t *testing.T) {
 		if !slices.Contains(seen, f.Name) {
 			t.Errorf("compare and trend take runs with and without --%s for alike: give it a row in results/facets/flags.go, "+
 				"or list it in comparedAs or notCompared", f.Name)
+		}
+	})
+}
+
+// Each side of a comparison registers the flags anew on a copy of the run's options.
+// A flag that is registered outside withZeroDefaults would then lose its value.
+func TestComparisonsKeepTheValueOfEachFlag(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "password")
+	if err := os.WriteFile(file, []byte("sesame"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	// Some flags exist only in a replay, and some must follow --command.
+	base := func() *run.Options {
+		o := &run.Options{Replay: run.Replay{Files: []string{"trace"}}}
+		if err := change(o, []string{"--command", "PING"}); err != nil {
+			t.Fatal(err)
+		}
+		return o
+	}
+	// given returns new options in which the flag has the first value that changes them.
+	given := func(name string) *run.Options {
+		for _, value := range []string{"7", "7s", "true", "false", "0.7", "7%", "3:7", "a=b", file} {
+			o := base()
+			if ownFlags(o).Set(name, value) == nil && !reflect.DeepEqual(o, base()) {
+				return o
+			}
+		}
+		return nil
+	}
+	ownFlags(base()).VisitAll(func(f *pflag.Flag) {
+		common := given(f.Name)
+		if common == nil {
+			t.Errorf("--%s accepts none of this test's values: add one", f.Name)
+			return
+		}
+		side := *common
+		if err := change(&side, nil); err != nil || !reflect.DeepEqual(side, *common) {
+			t.Errorf("a comparison changes the value of --%s (error: %v): register it within withZeroDefaults", f.Name, err)
 		}
 	})
 }

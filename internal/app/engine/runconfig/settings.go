@@ -8,8 +8,9 @@
 // # Adding an option of a run
 //
 //  1. Add a field to Settings. Its default goes into WithDefaults, and its range into Validate.
-//  2. Bind its flag in cmd/loadgen/flags_run.go. The commands that share these flags, --vs-flag and
-//     sweep then have it. Give it a row in TestFlagsTakeEffect there.
+//  2. Bind its flag in cmd/loadgen/flags_run.go, within withZeroDefaults, or else comparisons lose
+//     its value. The commands that share these flags, --vs-flag and sweep then have it. Give it a
+//     row in TestFlagsTakeEffect there.
 //  3. Use it: e.Field in the engine, r.Field in preflight and metrics.
 //  4. Give it a row in results/facets/flags.go, so that compare and trend tell its values apart.
 //     TestComparisonsSeeEachFlag in cmd/loadgen fails until it has one, or a reason to have none.
