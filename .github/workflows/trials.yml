@@ -63,6 +63,30 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
       - run: sudo env "PATH=$PATH" scripts/peers
       - run: scripts/trials staging
+  fuzz: # the date chooses the targets, so each night continues where the last one stopped
+    runs-on: ubuntu-24.04
+    timeout-minutes: 100
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - run: scripts/trials fuzz -for 1h -each 2m
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: fuzz-inputs
+          path: "**/testdata/fuzz/"
+  vulnerabilities: # known ones, in the code that the programs can reach
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26" # the Go that builds the releases
+          check-latest: true
+      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...
   short:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
