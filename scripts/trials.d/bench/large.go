@@ -99,7 +99,7 @@ func costRow(load clientLoad, rates [][]float64) []string {
 	for _, rounds := range rates {
 		row = append(row, fmt.Sprintf("%.1f", 1e6/lists.Median(rounds)))
 	}
-	return append(row, fmt.Sprintf("%.2f", medianRatio(fastest(rates[1:]), rates[0])))
+	return append(row, fmt.Sprintf("%.2f", ratioOfMedians(fastest(rates[1:]), rates[0])))
 }
 
 func printCosts(programs []string, rows [][]string) {

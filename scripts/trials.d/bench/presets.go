@@ -72,11 +72,11 @@ func benchPresets(ctx context.Context, o benchOptions) error {
 			ratios = append(ratios, millis[0][round]/millis[1][round])
 		}
 		rows = append(rows, cells("%s\t%s\t%.0f\t%.0f\t%.2f\t%.2f to %.2f", job, job.peer.name,
-			lists.Median(millis[1]), lists.Median(millis[0]), lists.Median(ratios), slices.Min(ratios), slices.Max(ratios)))
+			lists.Median(millis[1]), lists.Median(millis[0]), ratioOfMedians(millis[0], millis[1]), slices.Min(ratios), slices.Max(ratios)))
 	}
 	progressEnd()
 	fmt.Printf("Presets: server CPU time; medians of %d interleaved rounds\n", o.rounds)
-	printRows([]string{"load", "peer", "peer ms", "slotbench ms", "ratio", "range"}, rows)
+	printRows([]string{"load", "peer", "peer ms", "slotbench ms", "ratio", "in single rounds"}, rows)
 	fmt.Printf("A preset sends %d requests at pipeline %d to %d keys, preload included.\n", presetRequests, presetPipeline, presetKeys)
 	fmt.Printf("INFO is sent %d times to a server with %d keys. A ratio below 1 is better.\n\n", infoCalls, infoKeys)
 	return nil

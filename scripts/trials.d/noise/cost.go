@@ -15,9 +15,9 @@ import (
 
 // printCost makes pairs of open loops against one redis-server, with and without a
 // part of the run that a flag --no-PART turns off. For each rate it prints the medians,
-// and the quartiles of the pairs' ratios.
+// their ratio, and the quartiles of the pairs' ratios.
 func printCost(ctx context.Context, loadgen, dir, part string, rates []string, pairs int) error {
-	table := trial.LiveTable("rate  \tmetric\twithout\twith   \tratio (quartiles)")
+	table := trial.LiveTable("rate  \tmetric\twithout\twith   \tratio (quartiles of single rounds)")
 	for _, rate := range rates {
 		var sides [2][]results.Latency // without the part, and with it
 		for i := range 2 * pairs {
@@ -62,5 +62,5 @@ func printRatios(table *trial.Table, rate, name string, sides [2][]results.Laten
 	slices.Sort(ratios)
 	quarter := len(ratios) / 4
 	table.Row("%s\t%s\t%s\t%s\t%.2f (%.2f to %.2f)", rate, name, human.Micros(lists.Median(without)), human.Micros(lists.Median(with)),
-		lists.Median(ratios), ratios[quarter], ratios[len(ratios)-1-quarter])
+		lists.Median(with)/lists.Median(without), ratios[quarter], ratios[len(ratios)-1-quarter])
 }
