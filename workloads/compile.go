@@ -33,6 +33,8 @@ type Options struct {
 	// FreshPrefix says that only the keys which this workload writes have Prefix. A PREFIX of
 	// FT.CREATE with which none of them can begin then stays as it is, and covers existing keys.
 	FreshPrefix bool
+	// Clock is required if a command line has {now:ms} or {now:s}.
+	Clock Clock `json:"-"`
 }
 
 // Operation describes an operation for reports and for the driver.
@@ -67,6 +69,7 @@ type Workload struct {
 	contents map[string]content // by their text in the spec
 	files    []string
 	locate   func(name string) string // may be nil
+	clock    Clock                    // may be nil
 	absent   int64                    // number of keys that the preload does not write
 	// needsStreams is true if a stream's requests depend on the number of
 	// streams.
@@ -98,6 +101,7 @@ func (s *Spec) CompileWith(o Options, locate func(name string) string) (*Workloa
 	w.reach.Prefix = o.Prefix
 	w.fillsMisses = o.FillMisses
 	w.freshPrefix = o.FreshPrefix
+	w.clock = o.Clock
 	if effective.Commands != nil {
 		if err := w.compileCommands(); err != nil {
 			return nil, err

@@ -83,14 +83,9 @@ func (w *Workload) compileDataset(stage *Stage) (*dataset, error) {
 
 // columns returns the names in the {column:NAME} of the lines.
 func (c *Commands) columns() (names []string) {
-	for i := range c.Send {
-		for _, text := range c.Send[i].texts() {
-			words, _ := parseLine(text) // another check reports an error
-			for _, p := range slices.Concat(words...) {
-				if p.kind == argColumn {
-					names = append(names, p.word)
-				}
-			}
+	for _, p := range c.placeholders() {
+		if p.kind == argColumn {
+			names = append(names, p.word)
 		}
 	}
 	return names

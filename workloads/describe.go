@@ -117,7 +117,11 @@ func (w *Workload) describeCommands(line func(label, format string, args ...any)
 		}
 		return human.Clean(text)
 	}
-	line("keys", "%d like %q, values %s bytes", w.keys, w.Key(w.keys/2), w.spec.mainStage().ValueSize)
+	keys := "as the commands name them"
+	if w.spec.usesKeyCount() {
+		keys = fmt.Sprintf("%d like %q", w.keys, w.Key(w.keys/2))
+	}
+	line("keys", "%s, values %s bytes", keys, w.spec.mainStage().ValueSize)
 	for i, stage := range w.PreloadStages() {
 		line("preload", "%d × %s", stage.Requests, example(w.spec.Preload[i].Send[0]))
 	}

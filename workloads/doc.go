@@ -1,8 +1,8 @@
 // Package workloads decides which requests a load sends, and when. Presets and
 // YAML files specify the keys, the values, the mix of operations and the
 // arrival times. The package generates fully encoded commands. The same seed
-// gives the same bytes. The package opens no socket, reads no clock and starts
-// no goroutine.
+// gives the same bytes, apart from the times that the caller's [Clock] tells. The
+// package opens no socket, reads no clock of its own and starts no goroutine.
 //
 // # Use
 //

@@ -2,8 +2,6 @@ package workloads
 
 import (
 	"cmp"
-	"crypto/sha1"
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
@@ -176,8 +174,7 @@ func (w *Workload) stepsOf(m *Mix, word word, ttl *lifetime) []step {
 	case argBy:
 		return number(cmp.Or(m.By, 1))
 	case argScript:
-		sum := sha1.Sum([]byte(w.spec.Scripts[word.text]))
-		return []step{textStep(hex.EncodeToString(sum[:]))}
+		return []step{textStep(scriptDigest(w.spec.Scripts[word.text]))}
 	}
 	return []step{{kind: word.kind}}
 }

@@ -13,10 +13,10 @@ import (
 // writtenOut returns a copy of the spec with all that it implies, and the origin of each
 // of its operations. The spec need not be valid.
 func (s *Spec) writtenOut() (*Spec, []origin) {
+	s = s.withImpliedFields()
 	if !s.mayImply() {
 		return s, nil
 	}
-	s = s.withImpliedFields()
 	out := *s
 	out.Operations = nil
 	var origins []origin

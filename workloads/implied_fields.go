@@ -16,6 +16,9 @@ func (s *Spec) withImpliedFields() *Spec {
 	out := *s
 	out.Families = slices.Clone(s.Families)
 	out.Operations = slices.Clone(s.Operations)
+	if s.Keys == 0 && !s.usesKeyCount() {
+		out.Keys = 1
+	}
 	if !s.mayImply() {
 		return &out
 	}

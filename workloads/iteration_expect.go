@@ -37,8 +37,8 @@ func validateExpect(f *Faults, at, text string) {
 		return
 	}
 	for _, match := range braced.FindAllStringSubmatch(text, -1) {
-		_, isPlaceholder := linePlaceholders[match[1]]
-		isPlaceholder = isPlaceholder || match[1] == "column" || match[0] == expectAny
+		kind, isPlaceholder := lineKind(match[1], match[2])
+		isPlaceholder = (isPlaceholder && kind != argScript) || match[1] == "column" || match[0] == expectAny
 		f.addIf(isPlaceholder && match[0] != expectUnique, at, "can't have %s here; want replies such as OK or 0|1, "+
 			"a text with %s, or %s by itself", clip(match[0]), expectUnique, expectAny)
 	}

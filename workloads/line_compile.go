@@ -111,6 +111,12 @@ func (w *Workload) compileLines(stage *Stage, streams int) (*program, error) {
 		memtier:   stage.Draws == MemtierDraws,
 		slotEvery: uint64(stage.SlotEvery),
 	}}
+	if hasStep(stage.placeholders(), argNow) {
+		if w.clock == nil {
+			return nil, fmt.Errorf("workload %s has {now:ms} or {now:s}; set Options.Clock", w.spec.Name)
+		}
+		p.clock = w.clock
+	}
 	total, others := stage.sharedWeight(), float64(streams-stage.OwnClients())
 	for i := range stage.Send {
 		line := &stage.Send[i]
@@ -183,6 +189,12 @@ func (w *Workload) compileRequest(p *program, line *Line, draw *keyDraw) *reques
 	r := &requestProgram{keyDraw: draw, transaction: len(line.Transaction) > 0}
 	for _, text := range line.texts() {
 		words, _ := parseLine(text)
+		words, script := w.spec.asEval(words)
+		if script != "" {
+			r.form = &request.Form{Answers: 1, Script: script}
+			r.calls = append(r.calls, w.compileWords(p, r, words).byDigest(script))
+			continue
+		}
 		r.calls = append(r.calls, w.compileWords(p, r, words))
 	}
 	if r.transaction {
@@ -280,7 +292,7 @@ func (w *Workload) stepOfWord(keys *keyspace, word lineWord, isKey bool) step {
 			if isKey && keys.stencils != nil {
 				return only
 			}
-		case argValue, argNumber, argSeq, argUnique, argLineN:
+		case argValue, argNumber, argSeq, argUnique, argLineN, argNow:
 			if !isKey {
 				only.needsKey = true
 				return only
@@ -332,7 +344,7 @@ func (w *Workload) keysOfLine(r *requestProgram, words []lineWord, args [][]byte
 		w.written.unnamed = true
 		r.write = true
 		w.reach.Unlisted = append(w.reach.Unlisted, lists.Map(args, func(arg []byte) string { return string(arg) }))
-		if at := slices.IndexFunc(words, func(word lineWord) bool { return hasStep(word, argLineKey) }); at > 0 {
+		if at := guessKey(words); at > 0 {
 			return []int{at}
 		}
 		return nil
@@ -344,8 +356,11 @@ func (w *Workload) keysOfLine(r *requestProgram, words []lineWord, args [][]byte
 	case name == "EVAL":
 		extends, err := scriptkeys.Check(string(args[1]))
 		w.written.unnamed = w.written.unnamed || extends
+		if r.form != nil && r.form.Script != "" {
+			name = "EVALSHA" // as the line says
+		}
 		if err != nil {
-			doubt("the script of EVAL %v", err)
+			doubt("the script of %s %v", name, err)
 		}
 	case name == "EVALSHA" || name == "FCALL":
 		doubt("%s does not show which keys its script changes (%[1]s_RO changes none)", name)
@@ -355,6 +370,11 @@ func (w *Workload) keysOfLine(r *requestProgram, words []lineWord, args [][]byte
 	r.write = r.write || (known.Writes() && !scriptOnlyReads(args))
 	keys, _ := known.Keys(nil, args)
 	return lists.Map(keys, func(k keyspec.Key) int { return k.Arg })
+}
+
+// guessKey returns the position of the word that counts as the key of an unknown command, or -1.
+func guessKey(words []lineWord) int {
+	return slices.IndexFunc(words, func(word lineWord) bool { return hasStep(word, argLineKey) })
 }
 
 // hasChangingScript reports whether a command sends a script whose source has a placeholder.

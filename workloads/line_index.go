@@ -34,7 +34,7 @@ func (w *Workload) indexesOwnKeys(word lineWord) bool {
 	for _, stage := range append([]Stage{w.spec.mainStage()}, w.spec.Preload...) {
 		name, _ := parseKeyName(w.spec.completed(stage).Key)
 		for _, line := range stage.Send {
-			if slices.ContainsFunc(line.texts(), func(text string) bool { return writesUnder(text, &name, prefix) }) {
+			if slices.ContainsFunc(line.texts(), func(text string) bool { return w.spec.writesUnder(text, &name, prefix) }) {
 				return true
 			}
 		}
@@ -43,10 +43,11 @@ func (w *Workload) indexesOwnKeys(word lineWord) bool {
 }
 
 // writesUnder reports whether a command line may write a key that begins with a prefix.
-func writesUnder(line string, name *keyName, prefix string) bool {
+func (s *Spec) writesUnder(line string, name *keyName, prefix string) bool {
 	var scratch Workload // takes the notes of keysOfLine
 	var r requestProgram
 	words, _ := parseLine(line)
+	words, _ = s.asEval(words)
 	args := exampleOf(words, scratch.reach.Example())
 	positions := scratch.keysOfLine(&r, words, args)
 	extended := keyspec.Of(string(args[0])).Script()

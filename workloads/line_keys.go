@@ -3,6 +3,7 @@ package workloads
 import (
 	"fmt"
 	"math"
+	"slices"
 )
 
 // namedKeys counts the keys that the command lines of a program can name.
@@ -48,4 +49,18 @@ func (w *Workload) ReachableKeys() int64 {
 		return -1
 	}
 	return int64(total)
+}
+
+// drawsKeys reports whether a line has {key} or {n}.
+func (c *Commands) drawsKeys() bool {
+	all := c.placeholders()
+	return hasStep(all, argLineKey) || hasStep(all, argLineN)
+}
+
+// usesKeyCount reports whether the load or the preload draws from the spec's number of keys.
+func (s *Spec) usesKeyCount() bool {
+	if s.Commands == nil || s.Commands.drawsKeys() {
+		return true
+	}
+	return slices.ContainsFunc(s.Preload, func(stage Stage) bool { return stage.Keys == 0 && stage.drawsKeys() })
 }

@@ -80,10 +80,7 @@ func parseLineWord(text string) (word lineWord, err error) {
 		if at[4] >= 0 {
 			parameter = text[at[4]:at[5]]
 		}
-		kind, known := linePlaceholders[name]
-		if name == "column" && parameter != "" { // without a name, it is a hash tag
-			kind, known = argColumn, true
-		}
+		kind, known := lineKind(name, parameter)
 		if !known {
 			if err := checkNoPlaceholder(name); err != nil {
 				return nil, err
@@ -104,6 +101,22 @@ func parseLineWord(text string) (word lineWord, err error) {
 		word = append(word, step{word: text[done:]})
 	}
 	return word, nil
+}
+
+// lineKind returns the kind of a placeholder of lines, and false if it is none. Names that only
+// resemble those outside linePlaceholders, as {scripts} does, remain hash tags.
+func lineKind(name, parameter string) (kind argKind, known bool) {
+	switch name {
+	case "column":
+		return argColumn, parameter != "" // without a name, it is a hash tag
+	case "script":
+		return argScript, true
+	case "now":
+		_, known = parseClock(parameter)
+		return argNow, known
+	}
+	kind, known = linePlaceholders[name]
+	return kind, known
 }
 
 // checkNoPlaceholder returns an error if a name in braces was probably meant as a
@@ -144,6 +157,10 @@ func parseLinePlaceholder(kind argKind, name, parameter string) (step, error) {
 			return p, fmt.Errorf("want 1 to %d dimensions, as in {vector:128}", maxDimensions)
 		}
 		p.low = uint64(dimensions)
+	case kind == argNow:
+		p, _ = parseClock(parameter)
+	case kind == argScript && parameter == "":
+		return p, errors.New("want {script:NAME}; to send it as text, write {brace}script}")
 	case parameter == "":
 		if kind == argText {
 			p.word = "{"
@@ -154,7 +171,7 @@ func parseLinePlaceholder(kind argKind, name, parameter string) (step, error) {
 			return p, fmt.Errorf("want {key}, or {key:1} to {key:%d} for a key that occurs several times", maxKeyLabel)
 		}
 		p.label = label
-	case kind == argColumn:
+	case kind == argColumn, kind == argScript:
 		p.word = parameter
 	case kind == argValue:
 		own, err := parseSizes(parameter)

@@ -24,11 +24,11 @@ func (s *Spec) validateCommands(f *Faults) {
 	}
 	other("families", len(s.Families) > 0)
 	other("operations", len(s.Operations) > 0)
-	other("scripts", len(s.Scripts) > 0)
 	other("subscribers", len(s.Subscribers) > 0)
 	other("consumers", len(s.Consumers) > 0)
 	other("checked", s.Checked)
 	other("slot", s.Slot != nil)
+	s.validateScripts(f)
 	main := s.mainStage()
 	s.validateStage(f, "commands", &main)
 	if f.overLimit("preload", len(s.Preload), MaxStages) {
@@ -84,7 +84,7 @@ func (s *Spec) validateStage(f *Faults, at string, stage *Stage) {
 	sum := 0.0
 	for i := range stage.Send {
 		line := &stage.Send[i]
-		validateLine(f, fmt.Sprintf("%s.send[%d]", at, i), stage, line)
+		s.validateLine(f, fmt.Sprintf("%s.send[%d]", at, i), stage, line)
 		names[line.name()] = true
 		for _, request := range line.requests() {
 			names[request.name()] = true
@@ -96,7 +96,7 @@ func (s *Spec) validateStage(f *Faults, at string, stage *Stage) {
 	f.addIf(sum == 0, at+".send", `has nothing to send; add a line such as - {command: "GET {key}"}`)
 }
 
-func validateLine(f *Faults, at string, stage *Stage, line *Line) {
+func (s *Spec) validateLine(f *Faults, at string, stage *Stage, line *Line) {
 	validateWeight(f, at+".weight", line.Weight)
 	weight := line.weight()
 	f.addIf(stage.InTurn && weight != math.Trunc(weight), at+".weight", "is %v; with in_turn, want a whole number", weight)
@@ -108,7 +108,7 @@ func validateLine(f *Faults, at string, stage *Stage, line *Line) {
 	}
 	validatePopularity(f, at+".popularity", &popularity)
 	if len(line.Iteration) == 0 {
-		validateRequest(f, at, stage, line)
+		s.validateRequest(f, at, stage, line)
 		return
 	}
 	at += ".iteration"
@@ -119,13 +119,13 @@ func validateLine(f *Faults, at string, stage *Stage, line *Line) {
 	}
 	for i, request := range line.requests() {
 		step := fmt.Sprintf("%s[%d]", at, i)
-		validateRequest(f, step, stage, &request)
+		s.validateRequest(f, step, stage, &request)
 		validateExpect(f, step+".expect", line.Iteration[i].Expect)
 	}
 }
 
 // validateRequest checks the commands of a line that is a single request.
-func validateRequest(f *Faults, at string, stage *Stage, line *Line) {
+func (s *Spec) validateRequest(f *Faults, at string, stage *Stage, line *Line) {
 	f.addIf(line.Command != "" && len(line.Transaction) > 0, at+".transaction", "can't be combined with command")
 	if f.overLimit(at+".transaction", len(line.Transaction), MaxLines) {
 		return
@@ -137,6 +137,7 @@ func validateRequest(f *Faults, at string, stage *Stage, line *Line) {
 	for _, text := range line.texts() {
 		words, err := checkLine(text, stage.ValueSize)
 		f.addError(field, err)
+		f.addError(field, s.checkScriptCall(words, len(line.Transaction) > 0))
 		f.addIf(line.Inline && err == nil && (len(words) > 1 || len(line.Transaction) > 0), at+".inline",
 			"is only for a command without arguments")
 	}
@@ -156,6 +157,10 @@ func checkLine(text, valueSize string) ([]lineWord, error) {
 		if _, err := known.Keys(nil, args); err != nil {
 			return nil, fmt.Errorf("%q lacks arguments, or does not show where its keys are", clip(text))
 		}
+	}
+	if hasClockInKey(words, args) {
+		return nil, errors.New("has a clock in the name of a key, which the run could not find again to remove it; " +
+			"for a fixed window, send INCR and EXPIRE with NX to a key without the time")
 	}
 	usual, _ := parseSizes(valueSize) // another check reports an error
 	bytes := 0

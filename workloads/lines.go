@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"cmp"
+	"slices"
 
 	"slotbench/internal/base/lists"
 )
@@ -18,6 +19,8 @@ import (
 //	line_rules.go     which commands a line may be
 //	line_validate.go  checks the fields below
 //	line_compile.go   finds the keys of a line, and compiles it to a program
+//	line_scripts.go   {script:NAME}
+//	line_clock.go     {now:ms} and {now:s}
 
 // The limits of commands.
 const (
@@ -102,6 +105,27 @@ func (l *Line) texts() (all []string) {
 			all = append(all, request.Transaction...)
 		} else {
 			all = append(all, request.Command)
+		}
+	}
+	return all
+}
+
+// texts returns the commands of all lines.
+func (c *Commands) texts() (all []string) {
+	for i := range c.Send {
+		all = append(all, c.Send[i].texts()...)
+	}
+	return all
+}
+
+// placeholders returns the placeholders of all valid lines.
+func (c *Commands) placeholders() (all []step) {
+	for _, text := range c.texts() {
+		words, _ := parseLine(text) // another check reports an error
+		for _, p := range slices.Concat(words...) {
+			if p.kind != argText {
+				all = append(all, p)
+			}
 		}
 	}
 	return all

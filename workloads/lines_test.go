@@ -203,6 +203,20 @@ preload:
 	}
 }
 
+func TestKeysAreOptionalUnlessDrawn(t *testing.T) {
+	const load = "commands: {send: [{command: 'SET a:{unique} {brace}key}'}]}\n"
+	for file, want := range map[string]string{
+		load: "",
+		load + "preload: [{send: [{command: 'SET a 1'}]}]":              "",
+		load + "preload: [{keys: 5, send: [{command: 'SET {key} 1'}]}]": "",
+		load + "preload: [{send: [{command: 'SET {key} 1'}]}]":          "want the number of keys",
+		load + "keys: -1": "want the number of keys",
+		"commands: {send: [{iteration: [PING, 'SADD a {n}']}]}": "want the number of keys",
+	} {
+		checkFault(t, file, want)
+	}
+}
+
 func TestReachOfLines(t *testing.T) {
 	r := compileLines(t, `
 keys: 5
@@ -248,11 +262,16 @@ func FuzzLine(f *testing.F) {
 	for _, line := range []string{"SET {key} {value:3}", `X "{a}{key}" '{vlaue}'`, "ECHO {{slot}}{vector:2}{decimal:1..2}", "{brace}\x00'"} {
 		f.Add(line)
 	}
+	f.Add("EVALSHA {script:s} 1 {key} {now:ms-1m} ({now:s} {now}")
 	f.Fuzz(func(t *testing.T, line string) {
 		spec := Spec{Name: "fuzz", Keys: 9, Commands: &Commands{Send: []Line{{Command: line}}}}
-		if w, err := spec.Compile(Options{}); err == nil && !strings.Contains(line, "{value:") {
+		if strings.Contains(line, "{script:s}") {
+			spec.Scripts = map[string]string{"s": "return 1"}
+		}
+		if w, err := spec.Compile(Options{Clock: new(tickingClock)}); err == nil && !strings.Contains(line, "{value:") {
 			linesSent(t, w.Stream(0), 2)
 		}
+		spec.Scripts = nil
 		spec.Commands.Send[0].Command = JoinLine([]string{"ECHO", Literal(line)})
 		w, err := spec.Compile(Options{})
 		if err != nil {

@@ -24,6 +24,7 @@ type program struct {
 	keyspace *keyspace // the keys of command lines; nil if the keys belong to families
 	named    namedKeys // of command lines
 	stage    stageSize // zero for the load
+	clock    Clock     // nil unless a command line reads it
 }
 
 // clientRules says how the streams of a program differ from each other. Commands
@@ -95,7 +96,7 @@ type callProgram struct {
 	replyValues float64    // mean number of values in the reply
 	keys        int        // largest number of keys
 	otherKeys   bool       // it names keys outside the families
-	words       []lineWord // of a command line, with the name and without the prefix
+	words       []lineWord // of a command line, with the name and without the prefix; for a named script, see asEval
 }
 
 // argKind is the kind of a placeholder, and of the step that writes it. Where a
@@ -130,7 +131,7 @@ const (
 	argStart
 	argEnd
 	argBy
-	argScript // the SHA-1 of a script
+	argScript // the SHA-1 of a script; also in command lines
 
 	// Command lines.
 	argLineKey // a key that is drawn here; with a label, the same key wherever a request has this label
@@ -139,6 +140,7 @@ const (
 	argVector  // random floating-point numbers of four bytes each
 	argSlot    // a hash tag for a random slot, the same in the whole request
 	argColumn  // a cell in the request's row of the dataset
+	argNow     // the time at which the request or iteration was made
 
 	// Only the compiler makes these.
 	argCall  // begins a command on families: finds its key, and draws its repetitions
@@ -157,8 +159,9 @@ type step struct {
 
 	text   []byte // argText: the encoded argument, or several
 	prefix string // is put before what the step writes, because that is a key outside the families
-	word   string // argText: the text itself; argColumn: the name of the column
+	word   string // argText: the text itself; argColumn, argScript: the name
 
+	// argNow has its offset in low, as an int64, and its unit in span. Both are in milliseconds.
 	low, span    uint64  // argNumber: the range is low to low+span; argVector has its dimensions in low
 	least, width float64 // argDecimal: the range
 

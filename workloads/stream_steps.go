@@ -298,6 +298,8 @@ func (s *stream) numberOf(step *step, d *drawn) uint64 {
 		return s.chunk.lifeMillis
 	case argSeq:
 		return s.seq - s.laterSteps
+	case argNow:
+		return s.timeOf(step)
 	case argCount:
 		return uint64(c.count)
 	case argN:

@@ -454,14 +454,21 @@ func (s *Spec) validateScripts(f *Faults) {
 		case len(source) > MaxScriptBytes:
 			f.add("scripts."+name, "is %d bytes long, the limit is %d", len(source), MaxScriptBytes)
 		case !s.callsScript(name):
-			f.add("scripts."+name, "is not called by any operation; call it with EVALSHA {script:%s} 1 {key}, or leave it out", name)
+			f.add("scripts."+name, "is not called by any operation or line; call it with EVALSHA {script:%s} 1 {key}, or leave it out", name)
 		}
 	}
 }
 
-// callsScript reports whether an operation calls the script.
+// callsScript reports whether an operation or a line calls the script.
 func (s *Spec) callsScript(name string) bool {
 	placeholder := fmt.Sprintf("{script:%s}", name)
+	if s.Commands != nil {
+		texts := s.Commands.texts()
+		for _, stage := range s.Preload {
+			texts = append(texts, stage.texts()...)
+		}
+		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, placeholder) })
+	}
 	for i := range s.Operations {
 		calls, _ := s.Operations[i].calls(s)
 		for _, m := range calls {

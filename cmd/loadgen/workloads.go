@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/compat"
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/run"
 	"slotbench/workloads"
@@ -81,7 +82,11 @@ func checkWorkload(p *program, nameOrFile string) error {
 	if err != nil {
 		return app.Usage(err)
 	}
-	w, err := spec.Compile(workloads.Options{Seed: run.DefaultSeed, Streams: cmp.Or(spec.Run.Connections, runconfig.DefaultConnections)})
+	w, err := spec.Compile(workloads.Options{
+		Seed:    run.DefaultSeed,
+		Streams: cmp.Or(spec.Run.Connections, runconfig.DefaultConnections),
+		Clock:   engine.WallClock{},
+	})
 	if err != nil {
 		return app.Usage(err)
 	}

@@ -409,3 +409,23 @@ func TestReachMapsAddresses(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A request that has the time in it must be made when it is due, and not one interval earlier.
+func TestRequestsWithAClockAreNotMadeAhead(t *testing.T) {
+	const interval = 30 * time.Millisecond
+	d := driver(t, redistest.Launch(t, 1), Options{})
+	b := &outcomeLog{}
+	var origin time.Time
+	source := &script{make: func(i uint64) []string {
+		if early := time.Until(origin.Add(time.Duration(i) * interval)); early > 0 {
+			t.Errorf("request %d was made %s before it was due", i, early)
+		}
+		return []string{"GET", "k"}
+	}}
+	load := request.Load{Connections: 2, Pipeline: 2, Requests: 3, DrainNanos: int64(testkit.Timeout), Sink: b}
+	load.Began = func(at time.Time) { origin = at }
+	load.Streams = []request.Stream{{Source: source, Schedule: &every{int64(interval), int64(interval)}, ReadsClock: true}}
+	if _, err := d.Run(testkit.Context(t), load); err != nil || b.count(request.Miss) != 3 || origin.IsZero() {
+		t.Errorf("got %d replies since %v, and error %v; want 3", b.count(request.Miss), origin, err)
+	}
+}

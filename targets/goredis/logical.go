@@ -62,6 +62,12 @@ func (c *logicalClient) awaitBatch() []*request.Request {
 	l.turn <- struct{}{}
 	defer func() { <-l.turn }()
 	for !c.stopped() {
+		if due, more := l.feed.Due(); more && l.feed.ReadsClock() {
+			if wait := time.Duration(due - c.run.now()); wait > 0 {
+				l.alarm.sleep(min(wait, longestSleep))
+				continue
+			}
+		}
 		n := l.feed.Take(c.requests, c.run.now())
 		if n == request.NotYet {
 			c.awaitSource()

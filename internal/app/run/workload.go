@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/compat"
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
@@ -28,6 +29,7 @@ func (s *Setup) setWorkload() error {
 		return err
 	}
 	s.options = workloads.Options{Seed: lists.ValueOr(s.Seed, DefaultSeed), Keys: s.Keys, ValueSize: s.ValueSize, Ratio: s.Ratio, Content: s.Content}
+	s.options.Clock = engine.WallClock{}
 	s.options.FillMisses = s.FillMisses
 	s.options.FreshPrefix = s.KeyPrefix == nil && !s.Reuse
 	if s.Content != "" && s.ValueSize != "" {

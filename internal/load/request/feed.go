@@ -103,6 +103,9 @@ func (f *Feed) Due() (int64, bool) {
 	return f.order[0].due, true
 }
 
+// ReadsClock reports whether the next request must be due before it is taken; see Stream.
+func (f *Feed) ReadsClock() bool { return len(f.order) > 0 && f.order[0].ReadsClock }
+
 // Overdue fills r with the next request and returns true if that request was
 // due by now. Otherwise, it returns false.
 func (f *Feed) Overdue(r *Request, now int64) bool {

@@ -58,7 +58,11 @@ func (r *Request) Eval() bool {
 	if err != nil || size != len(r.Frame) || len(words) <= keyIndex || !bytes.Equal(words[keyIndex], r.Key()) {
 		return false
 	}
-	words[0], words[1] = []byte("EVAL"), []byte(r.Form.Script)
+	verb := "EVAL"
+	if bytes.HasSuffix(bytes.ToUpper(words[0]), []byte("_RO")) { // the server must still refuse the script's writes
+		verb = "EVAL_RO"
+	}
+	words[0], words[1] = []byte(verb), []byte(r.Form.Script)
 	r.Frame = resp.AppendArray(nil, len(words))
 	for i, word := range words {
 		if i == keyIndex {

@@ -35,3 +35,11 @@ func TestEvalRefusesOtherCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestEvalStaysReadOnly(t *testing.T) {
+	r := Request{Frame: resp.AppendCommand(nil, "EVALSHA_RO", "0123", "1", "k"), KeyLen: 1, Form: &Form{Script: "return 1"}}
+	r.KeyAt = len(r.Frame) - len("k\r\n")
+	if want := resp.AppendCommand(nil, "EVAL_RO", "return 1", "1", "k"); !r.Eval() || string(r.Frame) != string(want) {
+		t.Errorf("after Eval: frame %q, want %q", r.Frame, want)
+	}
+}

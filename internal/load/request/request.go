@@ -163,6 +163,9 @@ type Stream struct {
 	Source   Source
 	Schedule Schedule
 	Waits    Waits // of a closed loop; nil: none. Only the wire driver follows them.
+	// ReadsClock says that the source writes the current time into its requests, so a driver
+	// must not make one before it is due.
+	ReadsClock bool
 }
 
 // Load describes the load of one phase to a driver.

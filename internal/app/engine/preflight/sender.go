@@ -79,7 +79,13 @@ func (s *Sender) Send(ctx context.Context, r *request.Request) (replyBytes int, 
 	}
 	if r.KeyLen > 0 {
 		owner := s.owner(r.Key())
-		return send(ctx, owner, s.topology.Nodes[owner])
+		replyBytes, err = send(ctx, owner, s.topology.Nodes[owner])
+		callsScript := r.Form != nil && r.Form.Script != ""
+		if callsScript && redisclient.HasCode(err, "NOSCRIPT") && r.Eval() { // behind a proxy, no script was loaded
+			commands = resp.SplitCommands(r.Frame)
+			return send(ctx, owner, s.topology.Nodes[owner])
+		}
+		return replyBytes, err
 	}
 	sizes, err := fanout.Map(ctx, s.topology.Nodes, fanout.NoTimeout, send)
 	return slices.Max(sizes), fanout.First(err)

@@ -228,6 +228,8 @@ func (r *Run) changesKeys(ctx context.Context, words [][]byte) bool {
 		return !r.onlyReads(ctx, string(words[0]))
 	case known.Name == "EVAL":
 		return !scriptkeys.OnlyReads(string(words[1]))
+	case known.Name == "EVALSHA": // of a named script, since any other is among the doubts
+		return slices.ContainsFunc(r.Workload.Scripts(), func(source string) bool { return !scriptkeys.OnlyReads(source) })
 	case known.Name == "BITFIELD":
 		return slices.ContainsFunc(words[2:], func(word []byte) bool {
 			return bytes.EqualFold(word, []byte("SET")) || bytes.EqualFold(word, []byte("INCRBY"))

@@ -54,6 +54,7 @@ func (m *Maker) Streams(r *Spec, index, agents int) ([]request.Stream, error) {
 			source = r.Warming.source(m.workload, source, r.Streams)
 		}
 		streams[j].Source = source
+		streams[j].ReadsClock = m.workload.ReadsClock()
 		switch i := index + j*agents; {
 		case r.Phase != nil:
 			streams[j].Schedule = m.workload.PhaseSchedule(r.Arrival, profile, r.Number, i, r.Streams)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/agentrpc"
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/run/rollbacklog"
@@ -45,6 +46,7 @@ func (w *worker) Prepare(ctx context.Context, text []byte, index, count int, loc
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, err
 	}
+	s.Options.Clock = engine.WallClock{}
 	workload, err := s.Spec.CompileWith(s.Options, locate)
 	if err != nil {
 		return nil, err
