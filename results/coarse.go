@@ -5,6 +5,8 @@ import (
 	"math/bits"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"slotbench/internal/base/hdr"
 )
 
 // A coarse distribution divides each power of two into coarseCells cells of 16
@@ -77,7 +79,7 @@ func (d *coarseDist) reset() {
 // quantile returns the given percentile in nanoseconds, or 0 if there are no
 // samples.
 func (d *coarseDist) quantile(percent float64) int64 {
-	rank := min(max(uint64(percent/100*float64(d.n)+0.5), 1), uint64(d.n))
+	rank := uint64(hdr.Rank(percent, d.n))
 	seen := uint64(0)
 	for i, n := range &d.cells {
 		seen += n

@@ -129,6 +129,9 @@ func (m *Metric) Percentile() (share float64, histogram func(*results.Record) st
 	return m.quantile.share, m.histogram
 }
 
+// Latency returns the summary of the histogram that Percentile gives. The metric must have one.
+func (m *Metric) Latency(rec *results.Record) results.Latency { return m.latency(rec) }
+
 // measuredRates holds the metrics that are the rate of the measurement, unless the peak stands for them.
 var measuredRates = []string{"throughput", "achieved-rate"}
 

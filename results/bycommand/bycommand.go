@@ -47,22 +47,22 @@ func rowsOf(systems []System) (rows []row) {
 // combine returns one command of all runs. Its counts are sums.
 func (s *System) combine(runs []results.Operation) results.Operation {
 	sum := results.Operation{Name: runs[0].Name}
-	var response, service times
+	var response, service []combine.Times
 	for _, op := range runs {
 		sum.Requests += op.Requests
 		sum.Errors += op.Errors
 		sum.Misses += op.Misses
 		sum.BytesOut += op.BytesOut
 		sum.BytesIn += op.BytesIn
-		response.add(op.Response, op.ResponseHDR)
-		service.add(op.Service, op.ServiceHDR)
+		response = append(response, combine.Times{Latency: op.Response, Histogram: op.ResponseHDR})
+		service = append(service, combine.Times{Latency: op.Service, Histogram: op.ServiceHDR})
 	}
 	sum.OpsPerSec = s.rate(func(rec *results.Record) float64 {
 		own := lists.Where(rec.Operations, func(op results.Operation) bool { return op.Name == sum.Name })
 		return lists.SumOf(own, func(op results.Operation) float64 { return op.OpsPerSec })
 	})
-	sum.Response = response.combined(s.Pooled)
-	sum.Service = service.combined(s.Pooled)
+	sum.Response = combine.Latency(response, s.Pooled)
+	sum.Service = combine.Latency(service, s.Pooled)
 	return sum
 }
 

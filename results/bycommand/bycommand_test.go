@@ -9,6 +9,7 @@ import (
 
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/compare"
 )
 
 // runOf returns a run of one second in which every GET took equally long.
@@ -74,6 +75,27 @@ func TestIterationsAreCombinedLikeCommands(t *testing.T) {
 		}
 		if cells := fmt.Sprint(s.iterationCells(it)); !strings.Contains(cells, "max_us:at_least") {
 			t.Errorf("pooled %t: CSV does not mark the lower bound in %s", pooled, cells)
+		}
+	}
+}
+
+func TestTheOnlyCommandEqualsTheWhole(t *testing.T) {
+	runs := []*results.Record{runOf(t, 699, 100), runOf(t, 1, 300_000)}
+	for _, rec := range runs {
+		op := rec.Operations[0]
+		rec.Totals.Response = op.Response
+		rec.Totals.ResponseHDR = op.ResponseHDR
+		rec.Totals.Iterations = &results.Iterations{All: results.Iteration{Duration: op.Response, DurationHDR: op.ResponseHDR}}
+	}
+	command := rowsOf([]System{{Runs: runs, Pooled: true}})[0]
+	for _, name := range append([]string{"iteration.mean", "iteration.p99.9"}, assess.Quantiles...) {
+		m, err := compare.MetricNamed(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		whole, err := compare.Pool(m, runs)
+		if want := assess.Named(name).Of(command.Response); err != nil || whole.Value != want {
+			t.Errorf("%s: got %+v and %v, want %g", name, whole, err, want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/combine"
 	"slotbench/results/tables"
 )
 
@@ -48,13 +49,13 @@ func iterationsOf(rec *results.Record) []results.Iteration {
 // combineIterations returns the iterations of one name in all runs. Its counts are sums.
 func (s *System) combineIterations(runs []results.Iteration) results.Iteration {
 	sum := results.Iteration{Name: runs[0].Name}
-	var durations times
+	var durations []combine.Times
 	for _, it := range runs {
 		sum.Completed += it.Completed
 		sum.Failed += it.Failed
-		durations.add(it.Duration, it.DurationHDR)
+		durations = append(durations, combine.Times{Latency: it.Duration, Histogram: it.DurationHDR})
 	}
-	sum.Duration = durations.combined(s.Pooled)
+	sum.Duration = combine.Latency(durations, s.Pooled)
 	sum.PerSec = s.rate(func(rec *results.Record) float64 {
 		own := lists.Where(iterationsOf(rec), func(it results.Iteration) bool { return it.Name == sum.Name })
 		return lists.SumOf(own, func(it results.Iteration) float64 { return it.PerSec })

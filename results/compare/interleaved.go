@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/dist"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -50,8 +51,18 @@ func inTurns(base, other *Summary) (a, b []*results.Record, ok bool) {
 // poolOf returns a function that computes the metric m from the sums of several
 // runs.
 func poolOf(m *Metric, runs []*results.Record) (combine.Pool, error) {
-	if share, histogram := m.def.Percentile(); share > 0 {
-		return combine.Quantile(runs, share, histogram)
+	if share, histogram := m.def.Percentile(); histogram != nil {
+		times := lists.Map(runs, func(r *results.Record) combine.Times {
+			return combine.Times{Latency: m.def.Latency(r), Histogram: histogram(r)}
+		})
+		if share == 0 {
+			return combine.MeanLatency(times), nil
+		}
+		all, err := combine.NewHistograms(times)
+		if err != nil {
+			return nil, err
+		}
+		return all.Quantile(share), nil
 	}
 	// The other metrics are quotients: divide the sum of all numerators by
 	// the sum of all denominators.
@@ -59,9 +70,9 @@ func poolOf(m *Metric, runs []*results.Record) (combine.Pool, error) {
 	for i, r := range runs {
 		values[i], _ = m.Value(r)
 		switch m.Name {
-		case "throughput", "achieved-rate":
+		case "throughput", "achieved-rate", "iteration.rate":
 			weights[i] = r.Totals.Seconds
-		case "cpu", "mean", "service.mean":
+		case "cpu":
 			weights[i] = float64(r.Totals.Succeeded)
 		default:
 			weights[i] = 1

@@ -231,7 +231,7 @@ func TestPooledQuantile(t *testing.T) {
 				all = append(all, slices.Repeat(nanos[i], n)...)
 			}
 			slices.Sort(all)
-			want := float64(all[len(all)-1-int(float64(len(all))*(1-share))]) / 1e3
+			want := float64(all[int(math.Round(float64(len(all))*share))-1]) / 1e3
 			if got := quantile(times); got != want {
 				t.Fatalf("%s of the runs %v is %g µs, want %g", name, times, got, want)
 			}

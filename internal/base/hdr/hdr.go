@@ -23,3 +23,9 @@ func Bars(h *hdrhistogram.Histogram) (bars []hdrhistogram.Bar) {
 	}
 	return bars
 }
+
+// Rank returns which of some samples is a percentile, counted from 1 in ascending order.
+// Like the library, it rounds to the nearest.
+func Rank(percent float64, samples int64) int64 {
+	return min(max(int64(percent/100*float64(samples)+0.5), 1), samples)
+}
