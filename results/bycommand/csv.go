@@ -44,7 +44,7 @@ func (r row) fields() []human.Field {
 		With("connections", counts.Connections)
 	product := human.Text("product", strings.ToLower(rec.Target.Product)).With("version", rec.Target.Version)
 	command := output.Flatten(operationColumns, &r.Operation).Fields()
-	return slices.Concat(run.Fields, command, system.Fields, sent.Fields(rec), product.Fields, r.system.Fields)
+	return slices.Concat(run.Fields, command, system.Fields, sent.FirstFields(rec), product.Fields, r.system.Fields, sent.TrailingFields(rec))
 }
 
 // bounds names the columns that the table marks with ≥.

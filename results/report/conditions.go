@@ -6,19 +6,20 @@ import (
 
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/sent"
 )
 
 func configText(rec *results.Record) string {
 	c := rec.Config
 	text := fmt.Sprintf("--driver %s, %s", c.Driver, human.Counted(c.Threads, "thread"))
-	if rec.Replay == nil { // the keys come from the trace
-		text += ", " + human.Counted(c.Keys, "key")
+	if keys := sent.Keys(rec); keys != "" {
+		text += ", " + keys
 	}
 	text += fmt.Sprintf(", seed %d", c.Seed)
 	if c.WarmupSeconds > 0 {
 		text += fmt.Sprintf(", after a warm-up of %s", human.Seconds(c.WarmupSeconds))
 	}
-	return text + churnText(c)
+	return listed([]string{text, sent.Options.Text(rec)}, ", ")
 }
 
 func machineText(e results.Environment) string {

@@ -20,14 +20,3 @@ func connectsSentence(rec *results.Record) string {
 	}
 	return text
 }
-
-// churnText describes how the clients of a run connect, as an addition to a list.
-func churnText(c results.Config) (text string) {
-	if c.ReconnectEvery > 0 {
-		text += ", a new connection after " + human.Counted(c.ReconnectEvery, "request")
-	}
-	if c.RampSeconds > 0 {
-		text += ", clients begin over " + human.Seconds(c.RampSeconds)
-	}
-	return text
-}

@@ -124,10 +124,7 @@ func targetText(rec *results.Record) string {
 
 func loadText(rec *results.Record) string {
 	c := rec.Config
-	clients := fmt.Sprintf("%s × pipeline %d", human.Counted(c.Connections, "connection"), c.Pipeline)
-	if c.WaitTime != nil {
-		clients = clientsAndPipeline(rec)
-	}
+	clients := cmp.Or(clientsAndPipeline(rec), "no clients")
 	if closedLoop(rec) {
 		return "closed loop, " + clients
 	}

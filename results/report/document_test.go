@@ -11,7 +11,7 @@ import (
 // known. The report must not state a rate.
 func TestLoadWithoutARate(t *testing.T) {
 	rec := &results.Record{Config: results.Config{Arrival: "poisson", RateFrom: "half of the probe", Connections: 5, Pipeline: 1}}
-	if got := loadText(rec); !strings.HasPrefix(got, "poisson arrivals at a rate that was not settled (half of the peak), 5 connections") {
+	if got := loadText(rec); !strings.HasPrefix(got, "poisson arrivals at a rate that was not settled (half of the peak), 5 clients") {
 		t.Errorf("loadText = %q, want it to say that the rate was not settled", got)
 	}
 	rec.Config.RatePerSec = 20

@@ -21,15 +21,16 @@ import (
 type trait = sent.Trait
 
 var (
-	workloadTraits = []trait{func(rec *results.Record) string { return rec.Name }, sent.Mix, sent.Keys, sent.Alive, sent.Popularity, sent.Values}
+	workloadTraits = sent.Traits(sent.Workload)
+	optionTraits   = sent.Traits(sent.Options | sent.Driver)
 	cpuTraits      = []trait{tables.CPUs, tables.Placement}
 )
 
 // conditions returns the lines above the table.
 func (h *headline) conditions(room squeeze) []human.Line {
-	traits := append(slices.Clone(workloadTraits), clientsAndPipeline, givenRateText)
+	traits := slices.Concat(workloadTraits, []trait{clientsAndPipeline}, optionTraits, []trait{givenRateText})
 	if h.columns[0].brief {
-		traits = []trait{sent.Mix, sent.Keys, sent.Alive, sent.Values, clientsAndPipeline}
+		traits = append([]trait{sent.Mix, sent.Keys, sent.Alive, sent.Values, clientsAndPipeline}, optionTraits...)
 	}
 	load := "Load: " + cmp.Or(h.shared(traits...), human.None)
 	if h.all(closedLoop) && !h.isOneRun() { // whose remark says it
@@ -92,6 +93,17 @@ func (h *headline) ownRow(title string, traits []trait) row {
 	})
 }
 
+// optionsRow returns a row with the options in which the systems' clients differ. CSV has columns for them.
+func (h *headline) optionsRow() row {
+	own := sent.Differing(optionTraits, h.firstRuns()...)
+	if len(own) == 0 || h.inSheet {
+		return row{}
+	}
+	return h.counts("client options", func(c *column) cell {
+		return cell{text: strings.ReplaceAll(cmp.Or(sent.Shared(own, c.first()), "default"), " ", softBreak)}
+	})
+}
+
 // listed joins the parts that are not empty.
 func listed(parts []string, separator string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
@@ -120,20 +132,12 @@ func givenRateText(rec *results.Record) string {
 	if !hasTargetRate(rec) || assess.RateIsChosen(rec) || len(rec.Phases) > 0 {
 		return ""
 	}
-	return "at " + human.Ops(rec.Config.RatePerSec)
+	return sent.Pace.Text(rec)
 }
 
 // clientsAndPipeline names the load for which the rate of a closed loop holds.
 // Other clients or another pipeline get another rate from the same target.
-func clientsAndPipeline(rec *results.Record) string {
-	if rec.Config.Connections == 0 {
-		return ""
-	}
-	if wait := rec.Config.WaitTime; wait != nil {
-		return fmt.Sprintf("%s, wait time %s", human.Counted(rec.Config.Connections, "client"), wait)
-	}
-	return fmt.Sprintf("%s, pipeline %d", human.Counted(rec.Config.Connections, "client"), max(1, rec.Config.Pipeline))
-}
+func clientsAndPipeline(rec *results.Record) string { return sent.Clients.Text(rec) }
 
 // The strategies of migrations, as records name them.
 const (

@@ -37,7 +37,7 @@ func (h headline) sheet() human.Section {
 	putRows(true, sheet.Supplement)
 	for _, c := range table.columns {
 		at := slices.IndexFunc(sheet, func(r tables.SheetRow) bool { return r.Name == c.head.String() })
-		for _, v := range sent.Fields(c.first()) {
+		for _, v := range sent.SheetFields(c.first(), table.firstRuns()) {
 			sheet.Supplement(at, v)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/heads"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -28,7 +29,7 @@ func (h *headline) allRows() []row {
 		methodFirst, method = row{title: "method", cells: method.cells}, row{}
 	}
 	rows := []row{
-		methodFirst, h.words("system", "product", systemText), h.ownRow("load", workloadTraits), h.ownRow("CPUs", cpuTraits),
+		methodFirst, h.words("system", "product", systemText), h.ownRow("load", workloadTraits), h.optionsRow(), h.ownRow("CPUs", cpuTraits),
 		h.figures("downtime"), h.figures("detection").indented(),
 	}
 	rows = append(rows, h.throughputRows()...)
@@ -235,7 +236,7 @@ func (h *headline) rateRow() row {
 	return h.counts("  measured at", func(c *column) cell {
 		switch rate := c.counts.RatePerSec; {
 		case c.first().Config.WaitTime != nil:
-			return wordsCell("measured_at", "wait time "+c.first().Config.WaitTime.String())
+			return wordsCell("measured_at", sent.WaitTime(c.first()))
 		case closedLoop(c.first()):
 			return cell{text: "no rate limit", values: wordsCell("measured_at", "saturation").values}
 		case rate > 0:

@@ -1,5 +1,6 @@
 // Package sent says what a run has sent and for how long, in words and as columns of CSV, so that runs,
-// comparisons and sweeps say it alike. It reads only the record. A text is "" if the record does not tell.
+// comparisons, sweeps and capacity searches say it alike. It reads only the record. A text is "" if the
+// record does not tell. A new property of a load gets a row in loadTraits.
 package sent
 
 import (
@@ -16,17 +17,6 @@ import (
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
-
-// Fields returns the values of tables.LoadColumns.
-func Fields(rec *results.Record) []human.Field {
-	c := &rec.Config
-	return []human.Field{
-		{Name: "pipeline", Value: tables.If(c.Connections > 0, max(1, c.Pipeline))},
-		{Name: "keys", Value: tables.If(tables.KeyCount(rec) > 0, tables.KeyCount(rec))},
-		{Name: "value_bytes", Value: tables.If(c.ValueBytes > 0, c.ValueBytes)},
-		{Name: "mix", Value: sharesText(weightsOf(rec), math.MaxInt)},
-	}
-}
 
 // alikeSeconds is the ratio up to which runs count as equally long.
 const alikeSeconds = 1.1

@@ -109,13 +109,32 @@ const (
 // LoadColumns holds the columns that say what a run has sent. Package sent has their values.
 const LoadColumns = "pipeline keys value_bytes mix"
 
-// Select returns the row of a summary with the given columns, which spaces separate, and those of assess.Appended. Each
-// has the first field of its name, or is empty. The column "bounds" must be among them, and describes the others.
-func Select(columns string, fields []human.Field) []human.Field {
-	names := append(strings.Fields(columns), lists.Map(assess.Appended(), (*assess.Metric).Column)...)
-	row := lists.Map(names, func(name string) human.Field {
+// loadColumnsAfter holds the later columns of the load, by the last column of a metric that precedes them.
+var loadColumnsAfter = map[string]string{
+	"detection_s": "wait_time_s reconnect_every fill_misses wait_replicas driver",
+}
+
+// TrailingColumns returns the columns with which every summary of runs ends: those of assess.Appended
+// and the later ones of the load, in the order in which they were added.
+func TrailingColumns() (names []string) {
+	for _, m := range assess.Appended() {
+		names = append(names, m.Column())
+		names = append(names, strings.Fields(loadColumnsAfter[m.Column()])...)
+	}
+	return names
+}
+
+// Pick returns a row with the given columns, which spaces separate, and TrailingColumns. Each
+// has the first field of its name, or is empty.
+func Pick(columns string, fields []human.Field) []human.Field {
+	return lists.Map(append(strings.Fields(columns), TrailingColumns()...), func(name string) human.Field {
 		return lists.ValueOr(human.FieldNamed(fields, name), human.Field{Name: name})
 	})
+}
+
+// Select is like Pick, for the row of a summary. The column "bounds" must be among its columns, and describes the others.
+func Select(columns string, fields []human.Field) []human.Field {
+	row := Pick(columns, fields)
 	human.FieldNamed(row, "bounds").Value = BoundsOf(row)
 	return row
 }

@@ -40,6 +40,7 @@ const (
 	appendedWave                 // assess.Appended
 	onlyColumnWave               // those of them with OnlyColumn
 	EachMigrationWave            // the figures of each of several migrations
+	TrailingLoadWave             // the columns of the load among TrailingColumns
 )
 
 // The footnote of a percentile that is shown although few requests were slower.

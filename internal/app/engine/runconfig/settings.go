@@ -17,6 +17,7 @@
 //
 // Records store each given flag. If reports need the value, add a field to results.Config too, and
 // fill it in Recorded. Its row then belongs in facets.Of instead, under the name of the flag.
+// If it changes the load, give it a trait in results/sent too, so that every report names it.
 package runconfig
 
 import (

@@ -299,7 +299,8 @@ func (r *Result) notes() []string {
 	} else if len(r.Curves) > 1 {
 		legend += "; against: to the first system, or within that to the first curve"
 	}
-	notes := []string{method, r.loadText(), legend + "; ~: not shown to differ from 1"}
+	notes := append([]string{method}, r.ownLoads()...)
+	notes = append(notes, legend+"; ~: not shown to differ from 1")
 	if !r.scales() && r.has(func(p Point) bool { return p.Efficiency != nil }) {
 		notes = append(notes, "efficiency: the step divided by the growth of "+r.Varied[0].Name+
 			"; in brackets if one of its points was limited, so that it is not the server's")
@@ -318,34 +319,4 @@ func (r *Result) notes() []string {
 		notes = append(notes, "existing servers are never restarted: the intervals hold for these processes")
 	}
 	return notes
-}
-
-// loadText describes the load of the first point, without what varies.
-func (r *Result) loadText() string {
-	c := r.sample.Config
-	load := "closed loop"
-	if !assess.IsClosedLoop(r.sample) {
-		load = "open loop"
-	}
-	add := func(flag, text string) {
-		if !slices.ContainsFunc(r.Varied, func(s Setting) bool { return s.Name == flag }) {
-			load += ", " + text
-		}
-	}
-	if c.WaitTime != nil {
-		add("wait-time", "wait time "+c.WaitTime.String())
-	}
-	if c.RatePerSec > 0 {
-		add("rate", human.Ops(c.RatePerSec))
-	}
-	add("connections", human.Counted(c.Connections, "connection"))
-	add("pipeline", fmt.Sprint("pipeline ", c.Pipeline))
-	add("keys", human.Counted(c.Keys, "key"))
-	if !slices.ContainsFunc(r.Varied, func(s Setting) bool { return s.Name == cores }) {
-		add("nodes", human.Counted(r.sample.NodesAtStart(), "node"))
-	}
-	if len(r.journal.Systems) > 1 {
-		return "load of " + r.journal.Systems[0] + ": " + load
-	}
-	return load
 }

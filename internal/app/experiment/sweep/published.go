@@ -2,14 +2,11 @@ package sweep
 
 import (
 	"cmp"
-	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
-	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/bycommand"
 	"slotbench/results/sent"
@@ -29,40 +26,6 @@ func (r *Result) overviews() []human.Section {
 	forwarded.Lead = append(human.Say(r.sharedLoad()), screen.Lead...)
 	return []human.Section{screen, forwarded}
 }
-
-// loadTraits word the properties of a load.
-var loadTraits = []sent.Trait{
-	func(rec *results.Record) string { return rec.Name },
-	sent.Mix, sent.Keys, sent.Popularity, sent.Values,
-	func(rec *results.Record) string { return human.Counted(rec.Config.Connections, "client") },
-	func(rec *results.Record) string { return fmt.Sprint("pipeline ", max(1, rec.Config.Pipeline)) },
-	paceText,
-}
-
-func paceText(rec *results.Record) string {
-	switch {
-	case rec.Config.WaitTime != nil:
-		return "wait time " + rec.Config.WaitTime.String()
-	case assess.IsClosedLoop(rec):
-		return "closed loop"
-	case len(rec.Phases) > 0:
-		return "in " + human.Counted(len(rec.Phases), "phase")
-	}
-	return "at " + human.Ops(rec.Config.RatePerSec)
-}
-
-// sharedLoad says what all points were sent, and for how long.
-func (r *Result) sharedLoad() string {
-	runs := slices.Concat(lists.Map(r.points(), func(p Point) []*results.Record { return p.runs })...)
-	text := fmt.Sprintf("Load: %s; %s of each point", sent.Shared(loadTraits, runs...), human.Counted(max(1, r.Rounds), "run"))
-	if duration := sent.Duration(runs...); duration != "" {
-		text += "; measured for " + duration + " per run"
-	}
-	return text
-}
-
-// loadFields returns the columns that describe the load. They are empty for a point without a run.
-func (p *Point) loadFields() []human.Field { return sent.Fields(cmp.Or(p.sample, &results.Record{})) }
 
 // publishedMetrics returns the columns of publishedSection.
 func publishedMetrics() []string { return append([]string{throughput}, assess.Published...) }
@@ -122,8 +85,9 @@ func (r *Result) supplement(sheet tables.Sheet) {
 			}
 		}
 	}
+	runs := runsOf(points)
 	for i, p := range points {
-		for _, field := range p.loadFields() {
+		for _, field := range sent.SheetFields(p.load(), runs) {
 			sheet.Supplement(i, field)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"slotbench/results/assess"
 	"slotbench/results/bycommand"
 	"slotbench/results/report"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -95,9 +96,12 @@ func (r *Result) csvRow(p Point) []human.Field {
 		With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
 		With("slot_skew", numberCell(p.estimate(skew).number())).With("ceiling", numberCell(p.Ceiling)).
 		With("ceiling_efficiency", numberCell(p.CeilingEfficiency)).With("stopped_by", p.curve.StoppedBy)
-	notVaried := func(f human.Field) bool { return human.FieldNamed(row.Fields, f.Name) == nil }
+	notVaried := func(f human.Field) bool {
+		return !slices.ContainsFunc(r.Varied, func(s Setting) bool { return s.Name == f.Name })
+	}
 	appended := len(others) - len(assess.Appended())
-	return slices.Concat(row.Fields, others[:appended], lists.Where(p.loadFields(), notVaried), others[appended:])
+	last := tables.Pick(tables.LoadColumns, slices.Concat(sent.Fields(p.load()), others[appended:]))
+	return slices.Concat(row.Fields, others[:appended], lists.Where(last, notVaried))
 }
 
 // summaryColumns holds the columns of csv-summary. Only append.
@@ -125,7 +129,7 @@ func (r *Result) summaryRow(p *Point) []human.Field {
 		row = row.With("second_setting", r.Varied[1].Name).With("second_value", p.curve.Second)
 	}
 	row = tables.WithFigures(tables.WithNotices(row, r.allNotices()), p.figure, migrated(*p))
-	row.Fields = append(row.Fields, p.loadFields()...)
+	row.Fields = append(row.Fields, sent.Fields(p.load())...)
 	primary := human.Field{Name: "value", Value: p.estimate(r.Metric).number(), Bound: p.figure(r.Metric).Bound()}
 	return tables.Select(summaryColumns, append(row.Fields, primary))
 }
