@@ -52,8 +52,8 @@ func NewCapacityTable() *human.Table {
 	return human.NewTable("system", "", "median", "interval", "confidence", "searches", "trials").Texts(1, 3).Named(human.Summary)
 }
 
-// PutCapacity adds the rows of a system to that table.
-func PutCapacity(t *human.Table, name string, c *results.Capacity, notices notice.List) {
+// PutCapacity adds the rows of a system to that table. In CSV, they end with the columns of its load.
+func PutCapacity(t *human.Table, name string, c *results.Capacity, notices notice.List, load ...human.Field) {
 	for _, f := range findingsOf(c) {
 		median := human.Value("capacity_ops_per_s", f.PerSec, human.Rate)
 		if f.PerSec == 0 {
@@ -71,7 +71,11 @@ func PutCapacity(t *human.Table, name string, c *results.Capacity, notices notic
 			human.OptionalValue("confidence_share", If(f.BriefPerSec == 0, f.Confidence), human.Percent))...)
 		tried := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.During == f.migrating })
 		last := human.Shown(human.Count(tried)).With("peak_ops_per_s", If(c.ProbePerSec > 0, peakOf(c))).With("limited_by", f.LimitedBy)
-		t.Put(append(cells, human.Value("searches", len(f.Searches), human.Count), WithNotices(WithGates(last, f.Gates), notices))...)
+		last = WithNotices(WithGates(last, f.Gates), notices)
+		for _, field := range load {
+			last = last.WithAdded(field.Name, field.Value)
+		}
+		t.Put(append(cells, human.Value("searches", len(f.Searches), human.Count), last)...)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 // Experiment describes systems, their load, and the search for their capacity.
@@ -127,6 +128,9 @@ func (s *System) measure(ctx context.Context, runner *experiment.Runner) (Record
 	var runs []compare.Run
 	err := s.setup.WithSession(ctx, runner.Folder, func(session *engine.Session) (err error) {
 		runs = append(runs, compare.Run{Record: session.Record()})
+		if !s.setup.Plan.SelfTimed { // a recording has its own keys
+			record.ReachableKeys = tables.KeyCount(session.Record())
+		}
 		if record.Capacity, err = search.Find(ctx, session, s.search); err == nil && record.Partial == "" && record.RoundTripUS == 0 {
 			record.Curve = search.Curve(ctx, session, s.search, record.Capacity)
 		}

@@ -15,7 +15,6 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/report"
-	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -35,21 +34,6 @@ type curve struct {
 }
 
 func (s *Record) name() string { return cmp.Or(s.System, s.Config.Target, "the system") }
-
-// loadSection tells the reader of a forwarded report what the trials sent. The answer names a recording.
-func (s *Record) loadSection() human.Section {
-	if s.RecordedPerSec > 0 || s.Config.Connections == 0 {
-		return human.Section{}
-	}
-	rec := &results.Record{Name: s.Name, Config: s.Config}
-	traits := []string{s.Name, sent.Mix(rec)}
-	if s.Config.Workload["commands"] == nil { // only a run's record tells how many keys command lines reach
-		traits = append(traits, sent.Keys(rec), sent.Popularity(rec))
-	}
-	traits = append(traits, sent.Values(rec))
-	known := lists.Where(traits, func(text string) bool { return text != "" })
-	return human.Section{Only: human.OffTerminal, Notes: human.Say("Load: " + strings.Join(known, ", "))}
-}
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document {
@@ -74,7 +58,7 @@ func (r *Report) Document() *human.Document {
 		charts.Charts = []human.Chart{latencyChart(limited[0]+" against load", curves, limited[:1], objectives[:1])}
 		more = human.Section{Only: human.OffTerminal, Title: "All percentiles", Charts: []human.Chart{chart}}
 	}
-	doc.Sections = []human.Section{answer, first.loadSection(), charts, more, r.ratesSection()}
+	doc.Sections = []human.Section{answer, r.conditionsSection(), charts, more, r.ratesSection()}
 	replayed := lists.Map(r.Systems, func(s Record) tables.Replayed { return tables.Replayed{System: s.name(), Departures: s.Departures} })
 	doc.Sections = append(doc.Sections, tables.Departures(true, replayed...)...)
 	for _, s := range r.Systems {
@@ -87,6 +71,7 @@ func (r *Report) Document() *human.Document {
 	doc.Sections = append(doc.Sections, pointsSection(curves))
 	doc.Origin = tables.CapacityOrigin(first.Capacity)
 	doc.Origin.Subject = tables.Distinct(lists.Map(r.Systems, func(s Record) string { return tables.CapacityOrigin(s.Capacity).Subject }))
+	doc.Commands = tables.Commands(r.asRuns()...)
 	doc.Notices = r.Notices()
 	return doc
 }
@@ -95,7 +80,7 @@ func (r *Report) Document() *human.Document {
 func (r *Report) ratesSection() human.Section {
 	section := human.Section{Title: "Highest rate", Table: tables.NewCapacityTable()}
 	for _, s := range r.Systems {
-		tables.PutCapacity(section.Table, s.name(), s.Capacity, s.allNotices())
+		tables.PutCapacity(section.Table, s.name(), s.Capacity, s.allNotices(), s.loadFields()...)
 		if tax := search.TaxSentence(s.Capacity); tax != "" {
 			section.Notes = append(section.Notes, human.Item(s.name()+": "+tax))
 		}

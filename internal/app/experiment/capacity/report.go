@@ -26,6 +26,8 @@ type Record struct {
 	*results.Capacity
 	System string                  `json:"system,omitempty"` // its name; older records have none
 	Curve  []results.CapacityTrial `json:"curve,omitempty"`  // the trials for the curve, in their order
+	// ReachableKeys is the number of keys that the load can name. Older records have 0.
+	ReachableKeys int64 `json:"reachable_keys,omitempty"`
 	// Notices qualifies the capacity.
 	Notices notice.List `json:"notices"`
 	// Warnings holds the texts of what the preload and the clean-up have noticed.

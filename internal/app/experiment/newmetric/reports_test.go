@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/experiment/capacity"
 	"slotbench/internal/app/experiment/migrate"
 	"slotbench/internal/app/experiment/sweep"
 	"slotbench/internal/text/human"
@@ -34,8 +35,11 @@ func check(t *testing.T, err error) {
 func newRun(value int64) *results.Record {
 	rec := &results.Record{
 		Schema: results.Schema, Name: "mixed", Started: time.Unix(value, 0),
-		Totals:     results.Totals{Requests: value, Succeeded: value, Seconds: 1, OpsPerSec: 500},
-		Migrations: []results.Migration{{Slots: 1, Seconds: 1}},
+		Totals:      results.Totals{Requests: value, Succeeded: value, Seconds: 1, OpsPerSec: 500},
+		Command:     []string{"loadgen", "--seed", "4711"},
+		Config:      results.Config{Connections: 5, Driver: "rare-library"},
+		Environment: results.Environment{CPUs: 3, CPUModel: "Abacus"},
+		Migrations:  []results.Migration{{Slots: 1, Seconds: 1}},
 	}
 	assess.Fill(rec)
 	return rec
@@ -54,6 +58,29 @@ func stored(t *testing.T, reader experiment.Reader, path string, runs ...string)
 	return found.Output()
 }
 
+// searched returns the report of a capacity search under the conditions of a run.
+func searched(rec *results.Record) output.Report {
+	search := &results.Capacity{Name: rec.Name, Command: rec.Command, Config: rec.Config, Environment: rec.Environment}
+	return (&capacity.Report{Systems: []capacity.Record{{Capacity: search}}}).Output()
+}
+
+// checkConditions checks that a report has the load, the CPUs and the command of newRun.
+func checkConditions(t *testing.T, name string, r output.Report) {
+	for format, parts := range map[string][]string{
+		"markdown":    {"driver rare-library", "Abacus", "--seed 4711"},
+		"html":        {"driver rare-library", "Abacus", "--seed 4711"},
+		"csv-summary": {",rare-library"},
+	} {
+		var out strings.Builder
+		check(t, r.Write(&out, format, human.Style{}))
+		for _, want := range parts {
+			if !strings.Contains(out.String(), want) {
+				t.Errorf("%s as %s lacks %q:\n%.600s", name, format, want, &out)
+			}
+		}
+	}
+}
+
 func TestEveryReportHasIt(t *testing.T) {
 	sides := []compare.Side{{Name: "a", Runs: []compare.Run{{Path: "a", Record: newRun(737)}}}, {Name: "b", Runs: []compare.Run{{Path: "b", Record: newRun(738)}}}}
 	compared, err := compare.Compare(sides, compare.Options{})
@@ -63,12 +90,19 @@ func TestEveryReportHasIt(t *testing.T) {
 		"comparison": report.ComparisonOutput(compared, sides, ""),
 		"migrate":    stored(t, migrate.Reader, "stored/migrate", "move"),
 		"sweep":      stored(t, sweep.Reader, "releases/afbaf0d/sweep", "round01-point001", "round01-point002"),
+		"capacity":   searched(newRun(737)),
 	} {
+		checkConditions(t, name, r)
+		if name == "capacity" { // its result is a rate: it keeps no run that could have the metric
+			continue
+		}
 		for _, format := range output.WithTables(tables.SheetName) {
 			want := `(?s)novelty of the run.*\b737\b`
 			switch {
 			case format == output.JSON, format == output.CSV && name == "comparison": // that has a line for each metric
 				want = `novelty[^}]*\b737\b`
+			case format == "csv-table":
+				want = `^.*novelty_count,driver\n.*,737,rare-library\n`
 			case strings.HasPrefix(format, output.CSV):
 				want = `^.*novelty_count\n.*,737\n`
 			}
