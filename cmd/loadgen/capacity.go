@@ -54,7 +54,7 @@ migration costs.
 An SLO is a limit on mean, p50, p90, p95, p99, p99.9, p99.99 or max, such as
 p99<2ms; separate several with commas. iteration.p99 and the like limit the
 duration of a workload's iterations; the rate still counts requests.`,
-		Example: `  # the capacity of the reference cluster
+		Example: `  # the capacity of the built-in server
   loadgen capacity --slo 'p99<2ms'
 
   # two systems in one chart

@@ -26,7 +26,7 @@ nodes exchange each second, the CPU time and the memory that this takes, and how
 long it takes until every node knows of a moved slot and of a dead node. It
 prints the results next to those that are usually claimed.
 
-Simulated clusters run the reference server's own control plane in virtual time,
+Simulated clusters run the built-in server's own control plane in virtual time,
 on a network without losses. Their CPU time and memory are those of the control
 plane alone. 300 nodes take some seconds, 1000 nodes some minutes and 5 GB
 of memory; beyond 400 nodes, only 2 s are simulated, and no propagation times.

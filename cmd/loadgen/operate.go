@@ -33,7 +33,7 @@ what else differs between its rows. A dead node is replaced only where a replica
 takes over.
 
 Every task is a run on a new cluster on this machine, whose record is kept. The
-reference server is measured under each of its control planes.`,
+built-in server is measured under each of its control planes.`,
 		Example: `  loadgen operate
   loadgen operate --target reference,local:redis,local:valkey
   loadgen operate --control gossip,raft --tasks add,remove --nodes 6
@@ -54,7 +54,7 @@ reference server is measured under each of its control planes.`,
 	f.SortFlags = false
 	f.StringSliceVar(&e.Targets, "target", []string{products.Reference}, "`systems` to start, separated by commas: "+strings.Join(products.Targets(system.Gossips), ", "))
 	cli.SetChoices(f, "target", products.Targets(system.Gossips)...)
-	f.StringSliceVar(&e.Controls, "control", slices.Clone(operate.ControlPlanes), "control `planes` of the reference server, separated by commas")
+	f.StringSliceVar(&e.Controls, "control", slices.Clone(operate.ControlPlanes), "control `planes` of the built-in server, separated by commas")
 	cli.SetChoices(f, "control", operate.ControlPlanes...)
 	f.StringSliceVar(&e.Tasks, "tasks", operate.TaskNames(),
 		"`tasks` to do, separated by commas (default: "+strings.Join(operate.TaskNames(), ", ")+")")

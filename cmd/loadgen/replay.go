@@ -11,7 +11,7 @@ import (
 	"slotbench/workloads/replay"
 )
 
-const replayExamples = `  # a Twitter cache trace on a reference cluster, ten times as fast
+const replayExamples = `  # a Twitter cache trace on the built-in server, ten times as fast
   loadgen replay cluster52.sort.zst --speed 10
 
   # the first million operations as fast as they go, on a running cluster
@@ -45,7 +45,7 @@ writes: then they get a prefix. The report names what was changed or left out.
 
 A local system gets a recording's number of nodes, and its settings for
 persistence, eviction and encodings, unless --nodes or --server-arg sets them.
-If the reference server lacks a command, the default system is the recorded
+If the built-in server lacks a command, the default system is the recorded
 product from PATH.
 
 Cache traces are replayed in order, on an empty keyspace:

@@ -225,7 +225,7 @@ func rowBars(systems []heads.Head, r row) []human.Picture {
 // systemOf returns the product of a side for people, such as "redis 7.0.15 (cluster, 3 nodes)".
 func systemOf(stored string) string {
 	if product, nodes, found := strings.Cut(stored, " ("); found {
-		return ProductText(product) + " (" + nodes
+		return tables.ProductName(product) + " (" + nodes
 	}
 	return stored
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -112,8 +113,6 @@ func targetText(rec *results.Record) string {
 	}
 	nodes := rec.NodesAtStart()
 	switch {
-	case t.Product == referenceProduct: // its name tells the mode
-		return fmt.Sprintf("%s (%s, %s)", product, how, human.Counted(nodes, "node"))
 	case t.Mode == "cluster":
 		return fmt.Sprintf("%s (%s cluster, %s)", product, how, human.Counted(nodes, "node"))
 	case nodes > 1:
@@ -239,13 +238,19 @@ func replaySection(rec *results.Record) human.Section {
 }
 
 // systemName returns the product with its version, and the number of nodes if
-// there are several.
+// there are several. It is a label in the JSON of trends, so its wording stays.
 func systemName(rec *results.Record) string {
-	product := cmp.Or(TargetName(rec.Target), rec.Config.Target)
-	if n := rec.NodesAtStart(); n > 1 {
-		product += fmt.Sprintf(" (%d nodes)", n)
+	name := cmp.Or(TargetName(rec.Target), rec.Config.Target)
+	switch {
+	case isReference(rec) && rec.Target.Mode == "cluster":
+		name = product.ReferenceLabel
+	case isReference(rec):
+		name = "the reference server"
 	}
-	return product
+	if n := rec.NodesAtStart(); n > 1 {
+		name += fmt.Sprintf(" (%d nodes)", n)
+	}
+	return name
 }
 
 func orZero[T any](x *T) (value T) {

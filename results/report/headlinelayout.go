@@ -125,13 +125,19 @@ func title(h heads.Head) string {
 	return h.String()
 }
 
+// soleHead returns the head of the only system, which has room to say what "reference" is.
+func (c *column) soleHead() heads.Head {
+	head := c.head
+	if isReference(c.first()) {
+		head.Facts = append([]string{tables.BuiltIn}, head.Facts...)
+	}
+	return head
+}
+
 // soleTitle returns the title of the only system. A summary has the workload and its duration
 // there, since its load line is full.
 func (c *column) soleTitle() string {
-	head, rec := c.head, c.first()
-	if isReference(rec) {
-		head.Facts = append([]string{"built-in server"}, head.Facts...)
-	}
+	head, rec := c.soleHead(), c.first()
 	if !c.brief {
 		return title(head)
 	}

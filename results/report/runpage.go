@@ -40,7 +40,7 @@ func runsPage(records []*results.Record, paths []string) *human.Document {
 func runPage(rec *results.Record, where string) *human.Document {
 	h := runHeadline(rec)
 	report := withPictures(runDocument(rec, Options{}), rec)
-	doc := &human.Document{Title: h.columns[0].head.String() + ", " + rec.Name, Origin: report.Origin, Notices: report.Notices, Commands: report.Commands}
+	doc := &human.Document{Title: h.columns[0].soleHead().String() + ", " + rec.Name, Origin: report.Origin, Notices: report.Notices, Commands: report.Commands}
 	timeline := pictures(timelineFigures(rec)...)
 	onTimeline := func(p human.Picture) bool {
 		return slices.ContainsFunc(timeline, func(above human.Picture) bool { return above.Name == p.Name })

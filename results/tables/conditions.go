@@ -35,10 +35,21 @@ func CPUs(rec *results.Record) string {
 	return text
 }
 
+// BuiltIn is what reports call the server of the target "reference".
+const BuiltIn = "built-in server"
+
+// ProductName returns a stored product for people. JSON and CSV keep results.ProductText.
+func ProductName(stored string) string {
+	if label := results.ProductText(stored); label != product.ReferenceLabel {
+		return label
+	}
+	return BuiltIn
+}
+
 // TargetName returns the name of a run's target for people, such as "Redis 7.0.15".
 func TargetName(t results.Target) string {
-	if t.Product == product.Reference && t.Mode != "cluster" {
-		return "the reference server"
+	if t.Product == product.Reference {
+		return "the " + BuiltIn
 	}
 	if t.Service != "" {
 		return productName(t.Product, t.Version) + " on " + product.Named(t.Service).String()
@@ -48,9 +59,6 @@ func TargetName(t results.Target) string {
 
 // productName returns a product with its version.
 func productName(name, version string) string {
-	if name == product.Reference {
-		return "the reference cluster"
-	}
 	return strings.TrimSpace(product.Named(name).String() + " " + version)
 }
 

@@ -33,7 +33,7 @@ const segmentBytes = 1460
 
 // GossipNotices returns the notices of a row.
 func GossipNotices(r GossipRow) notice.List {
-	return Failure(fmt.Sprintf("%d nodes, %s", r.Nodes, results.ProductText(r.How)), r.Error)
+	return Failure(fmt.Sprintf("%d nodes, %s", r.Nodes, ProductName(r.How)), r.Error)
 }
 
 // Gossip returns the rows as tables.
@@ -53,7 +53,7 @@ func Gossip(rows []GossipRow, origin human.Origin) *human.Document {
 		}
 		cells := []human.Cell{
 			human.Shown(human.Count(r.Nodes)).With("time", origin.Time),
-			human.Text("target", results.ProductText(r.How)).With("nodes", r.Nodes),
+			human.Shown(ProductName(r.How)).With("target", results.ProductText(r.How)).With("nodes", r.Nodes),
 		}
 		cells = append(cells, CellsIf(r.MessagesPerSec > 0, human.Value("links", r.Links, human.Count),
 			human.Value("messages_per_s", r.MessagesPerSec, human.Number), human.Value("claimed_messages_per_s", r.Claimed, human.Number),

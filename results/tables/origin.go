@@ -26,7 +26,7 @@ func Origin(records ...*results.Record) human.Origin {
 
 // Subject names a target with its product, as far as they are known.
 func Subject(target, product string) string {
-	product = strings.TrimSpace(results.ProductText(product))
+	product = ProductName(product)
 	if target == "" || product == "" || product == target {
 		return cmp.Or(target, product)
 	}

@@ -48,7 +48,7 @@ func (r *Runner) ChooseTarget(ctx context.Context, o *Options) error {
 		return err
 	}
 	recorded := cmp.Or(s.Spec.Run.Recorded, &tuning.Server{})
-	problem := "the reference server lacks " + human.Enumerate(lacking, "and")
+	problem := "the built-in server lacks " + human.Enumerate(lacking, "and")
 	remedy := "name such a server with --target URL"
 	for _, p := range products.All {
 		if !p.Installed() || (recorded.Product != "" && p.Target != "local:"+recorded.Product) {

@@ -95,7 +95,7 @@ func (r *Report) ratesSection() human.Section {
 
 // answer says up to which rate a system meets the objective.
 func (s *Record) answer() []human.Line {
-	who := fmt.Sprintf("%s (%s, %s)", s.name(), report.ProductText(s.Target.Product+" "+s.Target.Version)+product.ThreadsIn(s.Target.Settings).Suffix(), s.Target.Mode)
+	who := fmt.Sprintf("%s (%s, %s)", s.name(), tables.ProductName(s.Target.Product+" "+s.Target.Version)+product.ThreadsIn(s.Target.Settings).Suffix(), s.Target.Mode)
 	text := fmt.Sprintf("%s meets %s up to %s", who, s.Objective, s.findingText(&s.Idle))
 	switch {
 	case s.Idle.PerSec > 0:

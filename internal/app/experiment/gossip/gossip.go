@@ -22,7 +22,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
 	"slotbench/internal/text/output"
-	"slotbench/results"
 	"slotbench/results/tables"
 	"slotbench/targets"
 )
@@ -173,7 +172,7 @@ func (r *Report) Output() output.Report {
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document {
-	subject := tables.Distinct(lists.Map(r.Rows, func(row tables.GossipRow) string { return results.ProductText(row.How) }))
+	subject := tables.Distinct(lists.Map(r.Rows, func(row tables.GossipRow) string { return tables.ProductName(row.How) }))
 	return tables.Gossip(r.Rows, human.Origin{Subject: subject, Time: r.Started, Version: r.Tool})
 }
 

@@ -61,7 +61,7 @@ func (e *Experiment) checkSlotCounts() error {
 		}
 	}
 	if len(e.SlotCounts) > 0 && !slices.ContainsFunc(e.planes(), plane.hasConfigurableSlots) {
-		return app.Usagef("--cluster-slots is for the reference server with --control raft or pushed: other clusters have %d slots",
+		return app.Usagef("--cluster-slots is for the built-in server with --control raft or pushed: other clusters have %d slots",
 			slot.DefaultCount)
 	}
 	return nil

@@ -16,7 +16,6 @@ import (
 	"slotbench/results/bycommand"
 	"slotbench/results/compare"
 	"slotbench/results/overtime"
-	"slotbench/results/report"
 	"slotbench/results/tables"
 )
 
@@ -228,7 +227,7 @@ func (r *Result) section(c *Curve) human.Section {
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))
 	if len(products) == 1 && products[0] != "" {
-		s.Title += " (" + report.ProductText(products[0]) + ")"
+		s.Title += " (" + tables.ProductName(products[0]) + ")"
 	}
 	if last := c.Points[len(c.Points)-1]; r.Varied[0].Name == cores && last.sample != nil {
 		shape := tables.Shape(last.sample)

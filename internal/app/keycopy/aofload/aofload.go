@@ -55,7 +55,7 @@ func Start(ctx context.Context, save *inventory.Save, binary string, args ...str
 				log.Name, command[0], h.Product, h.Server)
 		}
 		if binary == "" && command[0] != "redis-server" && command[0] != "valkey-server" {
-			err = fmt.Errorf("%w (the reference server loaded it, because redis-server and valkey-server are not installed)", err)
+			err = fmt.Errorf("%w (the built-in server loaded it, because redis-server and valkey-server are not installed)", err)
 		}
 		return nil, nil, errors.Join(err, end())
 	}

@@ -21,7 +21,7 @@ func (o *Options) checkControl() error {
 	case o.Control != "" && !slices.Contains([]string{ControlAuto, ControlPushed, ControlGossip, ControlRaft}, o.Control):
 		return app.Usagef("--control %q: want auto, pushed, gossip or raft", o.Control)
 	case o.Control != "" && !o.Product().Controls:
-		return app.Usagef("--control is for the reference cluster, not for %s: Redis and Valkey always gossip", o.Target)
+		return app.Usagef("--control is for the built-in server, not for %s: Redis and Valkey always gossip", o.Target)
 	}
 	return nil
 }
