@@ -43,7 +43,10 @@ const (
 const ofA = "target=reference product=fake version=1 workload=uniform "
 
 // ofFewKeys holds the cells that say what fewKeys sends.
-const ofFewKeys = "keys=300 value_bytes=100 mix=90+%+GET,+10+%+SET "
+const ofFewKeys = "keys=300 value_bytes=100 mix=90+%+GET,+10+%+SET " + plainClients
+
+// plainClients holds the cells of clients without options.
+const plainClients = "wait_time_s=0 reconnect_every=0 fill_misses=false wait_replicas=0 driver=wire "
 
 // noIterationsDuring holds the cells that stay empty without an event, or without iterations.
 const noIterationsDuring = "iteration_p99_during_us= iteration_max_during_us= "
@@ -105,7 +108,7 @@ var truths = []truth{
 			want: ofA + "name=reference slo=p90<25ms connections=2 pipeline=8 " +
 				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held"},
 		{line: searchLine + "-c 2 -P 8 --slo p90<15ms",
-			want: "capacity_ops_per_s=0 gate_outcome=broken"},
+			want: ofFewKeys + "capacity_ops_per_s=0 gate_outcome=broken"},
 	}},
 	{"iterations at a distance", systems{sysA: {distance(20 * ms)}, sysB: {distance(10 * ms)}}, []reading{
 		{line: runLine + visits + "-c 37 --duration 6s", // each user needs 100 + 48 ms for one
@@ -121,14 +124,15 @@ var truths = []truth{
 		{line: runLine + visits + "-c 10 --wait-time 5ms",
 			want: "limited_by=connections"},
 		{line: runLine + "--duration 1m -c 200 -n 1000 --wait-time 1s-3s", // the clients finish one by one
-			want: "requests=1000 verdict=VALID"},
+			want: "requests=1000 wait_time_s=2 verdict=VALID"},
 		{line: searchLine + visits + "--slo iteration.p99<30ms", concludes: "an iteration needs several",
 			want: "capacity_ops_per_s=0"},
 		{line: versusLine + visits + "-c 40 --wait-time 200ms --primary iteration.p50",
 			want: "iteration_p50_us=40200|20200 iteration_p99_us=80400|40400 change_ratio=|0.5 outcome=|better " +
 				"iterations_per_s=161|179 iteration_failed_share=0 " + noIterationsDuring},
 		{line: sweepLine + visits + "-c 50 --duration 6s --vary wait-time=152ms,452ms",
-			want: "iterations_per_s=250|100 iteration_p50_us=40200 iteration_p99_us=80400 iteration_failed_share=0 " + noIterationsDuring},
+			want: "wait_time_s=0.152|0.452 iterations_per_s=250|100 " +
+				"iteration_p50_us=40200 iteration_p99_us=80400 iteration_failed_share=0 " + noIterationsDuring},
 	}},
 	{"iterations at a limit", systems{sysA: {limit(1000)}}, []reading{
 		{line: runLine + visits + "--wait-time 10ms",
