@@ -52,6 +52,12 @@ func (c *codec) int(values ...*int64) {
 	}
 }
 
+func (c *codec) float(v *float64) {
+	bits := math.Float64bits(*v)
+	c.uint(&bits)
+	*v = math.Float64frombits(bits)
+}
+
 // size writes or reads a number, and fails if it exceeds the given maximum.
 func (c *codec) size(n, most int) int {
 	v := uint64(n)
@@ -202,6 +208,9 @@ func (c *codec) shard(s *shard) {
 		c.redirects(&o.redirects)
 		c.dist(o.response)
 		c.dist(o.service)
+		for j := range o.outcomes {
+			c.int(&o.outcomes[j])
+		}
 	}
 	s.grow(c.size(len(s.nodes), maxStateNodes))
 	for i := range s.nodes {

@@ -53,14 +53,18 @@ func (r *Recorder) recordIteration(s *shard, last *request.Request) {
 	own.steps += int64(it.Reached)
 	own.skipped += int64(it.Steps - it.Reached)
 	own.pairs += int64(it.Steps * (it.Steps - 1))
+	live := &s.span.iterations[it.Name]
+	live.ended++
 	if last.Status.Succeeded() {
 		own.completed++
 	} else {
 		own.failed++
+		live.failed++
 	}
 	if last.Status == request.Failed && !last.Unreached() {
 		return
 	}
+	live.addTime(it.Nanos)
 	for _, d := range [...]*dist{own.duration, r.windows.iterationsOf(s, last)} {
 		if d == nil {
 			continue

@@ -28,6 +28,8 @@ type RecorderOptions struct {
 	Waits         bool          // the clients of a closed loop have a wait time, so their lag is measured
 	Iterations    []string      // names of the workload's iterations; without them, only the requests are recorded
 	ByNode        bool          // requests are also recorded by node, for EventWindow.Roles; State leaves that out
+	// Outcomes holds the names of the replies that are counted, by the index in Ops. Request.Named counts from 1 in them.
+	Outcomes map[int][]string
 }
 
 // Defaults and limits of a Recorder.
@@ -123,6 +125,9 @@ func (r *Recorder) Record(worker int, q *request.Request) {
 		}
 	} else { // otherwise the slots of a node that is down would seem less popular
 		s.slots.enqueue(q.Slot, 0, 0, true)
+	}
+	if q.Named != 0 && q.Status.Succeeded() {
+		s.countOutcome(q.Op, q.Named)
 	}
 	if s.pending.accepts(q) {
 		s.pending.add(q)

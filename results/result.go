@@ -212,6 +212,9 @@ func (o *opShard) merge(from *opShard) {
 	o.redirects.merge(from.redirects)
 	o.response.merge(from.response)
 	o.service.merge(from.service)
+	for i, n := range from.outcomes {
+		o.outcomes[i] += n
+	}
 }
 
 func (p *pacingShard) merge(from *pacingShard) {
@@ -257,6 +260,7 @@ func (r *Recorder) totals(m *shard, e extent) Totals {
 		HistogramRange: histogramRange,
 	}
 	t.Iterations = r.iterations(m, t.RateSeconds())
+	t.Outcomes = r.outcomes(m)
 	if r.options.Waits {
 		t.WakeLag = new(m.pacing.lag.latency())
 	}

@@ -54,6 +54,7 @@ type series struct {
 	// total holds the response times of all finished intervals of all
 	// workers. Live reads it.
 	total *coarseDist
+	names liveNames // the same by operation and iteration
 	spans []*span
 
 	unlogged *unlogged // nil without an IntervalLog
@@ -114,6 +115,7 @@ func (t *series) take(p *workerSpan, start int64) {
 	if t.unlogged != nil {
 		t.unlogged.add(p, start)
 	}
+	t.names.take(p)
 	into := t.spanAt(start)
 	into.spanCounts.merge(p.spanCounts)
 	p.spanCounts = spanCounts{}
@@ -244,27 +246,20 @@ func (r *Recorder) LiveResponse() LiveResponse {
 	t := &r.series
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	d := newCoarseDist()
-	d.merge(t.total)
+	all := newLiveTally()
+	all.addTimes(t.total)
 	for _, p := range r.remote {
-		d.merge(p.total)
+		all.addTimes(p.total)
 	}
-	l := LiveResponse{Count: uint64(d.n), SumSeconds: d.sum.float() / 1e9, Below: make([]uint64, len(LiveBounds))}
-	cell, seen := 0, uint64(0)
-	for i, bound := range LiveBounds {
-		for last := coarseCell(int64(bound * 1e9)); cell < last; cell++ {
-			seen += d.cells[cell]
-		}
-		l.Below[i] = seen
-	}
-	return l
+	return all.times()
 }
 
 // workerSpan holds a worker's records of the current interval. The worker adds
 // them to the shared series at the end of the interval.
 type workerSpan struct {
 	spanCounts
-	ops []workerOpSpan
+	ops        []workerOpSpan
+	iterations liveTallies
 }
 
 // workerOpSpan holds a worker's records of one operation in an interval.

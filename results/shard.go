@@ -60,6 +60,7 @@ type opShard struct {
 	redirects                Redirects
 	response, service        *dist
 	earlier                  opCounts // the part that belongs to earlier intervals
+	outcomes                 []int64  // for each name in RecorderOptions.Outcomes
 }
 
 type nodeShard struct {
@@ -102,6 +103,7 @@ func newShard(o *RecorderOptions, worker int) *shard {
 	}
 	for range o.Iterations {
 		s.iterations = append(s.iterations, iterationShard{duration: newDist()})
+		s.span.iterations = append(s.span.iterations, newLiveTally())
 	}
 	// Allocate the segments now. Otherwise a worker would allocate them
 	// exactly when a migration begins, and so delay requests.
@@ -111,8 +113,8 @@ func newShard(o *RecorderOptions, worker int) *shard {
 			segment.byNode.span(forth, o.Nodes-1)
 		}
 	}
-	for range o.Ops {
-		s.ops = append(s.ops, opShard{response: newDist(), service: newDist()})
+	for op := range o.Ops {
+		s.ops = append(s.ops, opShard{response: newDist(), service: newDist(), outcomes: make([]int64, len(o.Outcomes[op]))})
 	}
 	s.grow(o.Nodes)
 	if !o.Closed || o.Waits {

@@ -170,12 +170,18 @@ type progress struct {
 	until, width          int64 // end and length of the last complete interval; 0: there is none
 	succeeded             int64 // successful requests in that interval
 	last, total           *coarseDist
+	names                 liveNames
 }
 
 func (c *codec) progress(p *progress) {
 	c.int(&p.requests, &p.errors, &p.lag, &p.until, &p.width, &p.succeeded)
 	c.coarse(p.last)
 	c.coarse(p.total)
+	if c.reads && c.at == len(c.text) { // the news of older releases end here
+		return
+	}
+	c.liveTallies(&p.names.ops)
+	c.liveTallies(&p.names.iterations)
 }
 
 // ownProgress returns the progress of this process, and the hit ratio of its
@@ -210,6 +216,7 @@ func (r *Recorder) News() []byte {
 	r.series.mu.Lock()
 	defer r.series.mu.Unlock()
 	own, _ := r.ownProgress()
+	own.names = r.series.names
 	c := &codec{text: []byte{stateVersion}}
 	c.progress(own)
 	return c.text
@@ -235,10 +242,13 @@ func (r *Recorder) Hear(from int, news []byte) error {
 }
 
 // Forget deletes the stored progress of a process. Call it once Add has merged
-// the process's complete State.
+// the process's complete State. LiveByName keeps what was last heard, since a State lacks that.
 func (r *Recorder) Forget(from int) {
 	r.series.mu.Lock()
 	defer r.series.mu.Unlock()
+	if p := r.remote[from]; p != nil {
+		r.series.names.merge(&p.names)
+	}
 	delete(r.remote, from)
 }
 

@@ -43,6 +43,8 @@ type Totals struct {
 	WakeLag *Latency `json:"wake_lag_us,omitempty" csv:"-"`
 	// Iterations is nil if the workload has none.
 	Iterations *Iterations `json:"iterations,omitempty" csv:"-"`
+	// Outcomes is empty if the workload names no replies.
+	Outcomes []OutcomeCount `json:"outcomes,omitempty" csv:"-"`
 }
 
 // Window returns the seconds over which the throughput was measured.

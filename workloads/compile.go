@@ -71,6 +71,7 @@ type Workload struct {
 	locate   func(name string) string // may be nil
 	clock    Clock                    // may be nil
 	absent   int64                    // number of keys that the preload does not write
+	outcomes map[int][]string         // see Outcomes
 	// needsStreams is true if a stream's requests depend on the number of
 	// streams.
 	needsStreams bool

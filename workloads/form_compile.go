@@ -102,6 +102,9 @@ func (w *Workload) addRequest(r *requestProgram, op Operation, calls []Mix, fami
 	r.op = request.Op(len(w.ops))
 	r.form = w.spec.newForm(calls, r.transaction)
 	w.load.add(r)
+	for i := range calls {
+		w.addOutcomes(r, calls[i].Outcomes, i)
+	}
 	w.ops = append(w.ops, op)
 	w.effects = append(w.effects, formEffects(r))
 }

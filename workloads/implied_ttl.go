@@ -80,7 +80,7 @@ func (m *Mix) asSteps() []Step {
 	}
 	return []Step{{
 		Command: m.Command, Keys: m.Keys, TTL: m.TTL, Start: m.Start, End: m.End, By: m.By,
-		Count: m.Count, Expect: m.Expect, Misses: m.Misses,
+		Count: m.Count, Expect: m.Expect, Outcomes: m.Outcomes, Misses: m.Misses,
 	}}
 }
 

@@ -37,11 +37,15 @@ func validateExpect(f *Faults, at, text string) {
 		return
 	}
 	for _, match := range braced.FindAllStringSubmatch(text, -1) {
-		kind, isPlaceholder := lineKind(match[1], match[2])
-		isPlaceholder = (isPlaceholder && kind != argScript) || match[1] == "column" || match[0] == expectAny
-		f.addIf(isPlaceholder && match[0] != expectUnique, at, "can't have %s here; want replies such as OK or 0|1, "+
+		f.addIf(isPlaceholderInReply(match) && match[0] != expectUnique, at, "can't have %s here; want replies such as OK or 0|1, "+
 			"a text with %s, or %s by itself", clip(match[0]), expectUnique, expectAny)
 	}
+}
+
+// isPlaceholderInReply reports whether a match of braced is {any}, or a placeholder of commands.
+func isPlaceholderInReply(match []string) bool {
+	kind, isPlaceholder := lineKind(match[1], match[2])
+	return (isPlaceholder && kind != argScript) || match[1] == "column" || match[0] == expectAny
 }
 
 // usualExpectBytes is the size up to which a comparison allocates nothing.

@@ -67,6 +67,7 @@ func (w *Workload) addLineOps(lines []Line) {
 		})
 		w.effects[at].addLine(r)
 	}
+	w.addLineOutcomes(requests)
 	w.ops = append(w.ops, Operation{Name: preloadName, Command: "SET", Write: true, Keys: 1})
 }
 

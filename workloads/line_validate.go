@@ -31,6 +31,7 @@ func (s *Spec) validateCommands(f *Faults) {
 	s.validateScripts(f)
 	main := s.mainStage()
 	s.validateStage(f, "commands", &main)
+	validateLineOutcomes(f, main.Send)
 	if f.overLimit("preload", len(s.Preload), MaxStages) {
 		return
 	}
@@ -47,6 +48,8 @@ func (s *Spec) validateCommands(f *Faults) {
 		f.addIf(stage.Dataset != "", at+".dataset", "is only for the load; write it under commands")
 		f.addIf(stage.OwnClients() > 0, at+".send", "has a line with clients of its own, which a preload can't have")
 		f.addIf(stage.hasIterations(), at+".send", "has an iteration, which a preload can't have; to keep an order, use a stage for each step")
+		f.addIf(slices.ContainsFunc(stage.Send, func(l Line) bool { return len(l.Outcomes) > 0 }),
+			at+".send", "has outcomes, but the replies of a preload are not counted; leave them out")
 		f.addIf(stage.Once && slices.ContainsFunc(stage.Send, func(l Line) bool { return len(l.Transaction) > 0 || l.Inline }),
 			at+".once", "sends only plain commands")
 		_, _, err := parseContent(stage.Content)

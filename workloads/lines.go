@@ -63,6 +63,8 @@ type Line struct {
 	Inline      bool       `yaml:"inline,omitempty" json:"inline,omitempty"` // sent as a line of text instead of an array
 	// Iteration holds, in place of Command, requests of which each is sent after the reply to the one before.
 	Iteration []LineStep `yaml:"iteration,omitempty" json:"iteration,omitempty"`
+	// Outcomes names replies, which the report counts.
+	Outcomes []NamedReply `yaml:"outcomes,omitempty" json:"outcomes,omitempty"`
 }
 
 // LineStep is one request in the iteration of a Line. Its other fields are as in Line.
@@ -71,6 +73,8 @@ type LineStep struct {
 	Transaction []string `yaml:"transaction,omitempty" json:"transaction,omitempty"`
 	Name        string   `yaml:"name,omitempty" json:"name,omitempty"`
 	Expect      string   `yaml:"expect,omitempty" json:"expect,omitempty"` // accepted replies, such as "0|1", "{unique}" or "{any}"
+	// Outcomes names replies, which the report counts.
+	Outcomes []NamedReply `yaml:"outcomes,omitempty" json:"outcomes,omitempty"`
 }
 
 // Stage is one part of a preload of commands. It ends before the next begins. By
@@ -137,7 +141,7 @@ func (l *Line) requests() []Line {
 		return []Line{*l}
 	}
 	return lists.Map(l.Iteration, func(s LineStep) Line {
-		return Line{Command: s.Command, Transaction: s.Transaction, Name: s.Name}
+		return Line{Command: s.Command, Transaction: s.Transaction, Name: s.Name, Outcomes: s.Outcomes}
 	})
 }
 

@@ -51,6 +51,9 @@ func Parse(file string, data []byte) (*Spec, error) {
 	if aliases := ast.Filter(ast.AliasType, body); len(aliases) > 0 {
 		return refuse(faultAt(body, aliases[0].GetToken(), "aliases are not supported; write the value out"))
 	}
+	if fault := spellOutOutcomes(body); fault != nil {
+		return refuse(*fault)
+	}
 	if fault := spellOutPopularities(body); fault != nil {
 		return refuse(*fault)
 	}

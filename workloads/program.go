@@ -219,6 +219,11 @@ var (
 func (p *program) add(r *requestProgram) {
 	r.link()
 	p.requests = append(p.requests, r)
+	p.addForm(r)
+}
+
+// addForm gives batches the form of a request, or ends batching if they cannot hold it.
+func (p *program) addForm(r *requestProgram) {
 	switch f := r.form; {
 	case f == nil:
 	case f.Answers > 1 || f.Script != "":

@@ -70,7 +70,11 @@ func (w *Workload) fills(r *requestProgram) bool {
 
 // isUnchecked reports whether requests with a form, which may be nil, take any reply.
 func isUnchecked(f *request.Form) bool {
-	return f == nil || (f.Step != nil && f.Step.Expects == nil && f.Check == nil)
+	if f == nil {
+		return true
+	}
+	expects := f.Step != nil && f.Step.Expects != nil
+	return !expects && f.Check == nil && f.Script == ""
 }
 
 // refill makes the SET of the key that a request did not find.

@@ -240,6 +240,8 @@ type Mix struct {
 	By       int64    `yaml:"by,omitempty" json:"by,omitempty"`             // for INCRBY, DECRBY and HINCRBY; default 1
 	Count    string   `yaml:"count,omitempty" json:"count,omitempty"`       // number of repetitions of the part in [ ]; default 1
 	Expect   string   `yaml:"expect,omitempty" json:"expect,omitempty"`     // accepted replies, such as "0|1"
+	// Outcomes names replies, which the report counts.
+	Outcomes []NamedReply `yaml:"outcomes,omitempty" json:"outcomes,omitempty"`
 
 	// Steps replaces Command with several commands. They are sent one after the
 	// other, and use keys with the same number. If Transaction is set, they
@@ -266,13 +268,18 @@ type Step struct {
 	By      int64  `yaml:"by,omitempty" json:"by,omitempty"`
 	Count   string `yaml:"count,omitempty" json:"count,omitempty"`
 	Expect  string `yaml:"expect,omitempty" json:"expect,omitempty"`
+	// Outcomes names replies, which the report counts.
+	Outcomes []NamedReply `yaml:"outcomes,omitempty" json:"outcomes,omitempty"`
 
 	Misses float64 `yaml:"misses,omitempty" json:"misses,omitempty"`
 }
 
 // mix returns the step as a separate operation.
 func (s *Step) mix() Mix {
-	return Mix{Command: s.Command, Keys: s.Keys, TTL: s.TTL, Start: s.Start, End: s.End, By: s.By, Count: s.Count, Expect: s.Expect, Misses: s.Misses}
+	return Mix{
+		Command: s.Command, Keys: s.Keys, TTL: s.TTL, Start: s.Start, End: s.End, By: s.By,
+		Count: s.Count, Expect: s.Expect, Outcomes: s.Outcomes, Misses: s.Misses,
+	}
 }
 
 // RecordedServer holds the product, the version and the settings of a recorded server.

@@ -40,6 +40,7 @@ func (s *Spec) validateOperations(f *Faults) {
 			names[name] = true
 		}
 		s.validateOperation(f, at, m)
+		validateOperationOutcomes(f, at, m)
 	}
 	f.addIf(sum == 0, "operations", "have a total weight of 0; give one of them a weight")
 }
@@ -258,6 +259,7 @@ func (s *Spec) validateSteps(f *Faults, at string, m *Mix) {
 	only("by", m.By != 0)
 	only("count", m.Count != "")
 	only("expect", m.Expect != "")
+	only("outcomes", len(m.Outcomes) > 0)
 	only("misses", m.Misses != 0)
 	f.addIf(m.AnySlot, at+".any_slot", "can't be combined with steps")
 	f.addIf(m.Iteration && m.Transaction, at+".iteration", "can't be combined with transaction; "+

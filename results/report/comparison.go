@@ -47,8 +47,9 @@ func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) er
 // latencies of the sides, if there are any. path is the folder of their runs, or "".
 func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) Output {
 	return Output{
-		Name:   "comparison",
-		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName, bycommand.IterationsName},
+		Name: "comparison",
+		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName,
+			bycommand.IterationsName, bycommand.OutcomesName},
 		Document: func(view output.View) *human.Document {
 			o := Options{Width: view.Width, Path: path}
 			h := comparisonHeadline(c)
@@ -110,7 +111,7 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 	doc.Commands = tables.Commands(records...)
 	doc.Notices = comparisonNotices(c).Where(h.concerns)
 	doc.Sections = []human.Section{h.section(o.Width, whole), h.hints(), {ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: h.conclusions(c)}}
-	doc.Sections = append(doc.Sections, gate.Section(c.Gates), h.iterationsSection())
+	doc.Sections = append(doc.Sections, gate.Section(c.Gates), h.iterationsSection(), h.outcomesSection())
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
 	doc.Sections = append(doc.Sections, h.byCommand(human.Answer)...)
 	if len(c.Against) == 0 {

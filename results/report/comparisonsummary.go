@@ -38,6 +38,9 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 		if room < withoutByCommand {
 			sections = append(sections, table.byCommand(human.Body)...)
 		}
+		if room < withoutCommands {
+			sections = append(sections, table.outcomesSection())
+		}
 		return &human.Document{Sections: sections, Closing: closing}
 	})
 }

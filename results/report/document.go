@@ -52,6 +52,7 @@ func runDocument(rec *results.Record, o Options) *human.Document {
 		h.hints(),
 		h.iterationsSection(),
 		h.columns[0].commandsSection(),
+		h.outcomesSection(),
 		h.verdictSection(h.withoutNoise(rec), maxReasons),
 		departuresSection(rec, false),
 		gate.Section(rec.Gates),

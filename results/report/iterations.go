@@ -41,12 +41,15 @@ func (c *column) iterationRemark(metric string) string {
 }
 
 // iterationsSection returns the iterations of each system by their names.
-func (h *headline) iterationsSection() human.Section {
+func (h *headline) iterationsSection() human.Section { return bycommand.Iterations(h.systemsOfRows()) }
+
+// systemsOfRows returns the systems for a table that has them as rows. A single run needs no name.
+func (h *headline) systemsOfRows() []bycommand.System {
 	systems := h.systems(heads.Head.String)
 	if h.isOneRun() {
 		systems[0].Name = ""
 	}
-	return bycommand.Iterations(systems)
+	return systems
 }
 
 func iterationsFigure(rec *results.Record) *figure {

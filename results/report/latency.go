@@ -56,9 +56,11 @@ func phasesSection(rec *results.Record) human.Section {
 	if len(all) == 0 || rec.Replay != nil { // a replay is a single phase with its own section
 		return human.Section{}
 	}
-	t := human.NewTable("", "from … to", "target rate", "succeeded", "errors", "response p50", "p99", "p99.9", "max", "service p99", "steady").Texts(1)
+	t := human.NewTable("", "from … to", "target rate", "succeeded", "errors", "response p50", "p99", "p99.9", "max", "service p99", "steady",
+		"iterations", "iteration p99").Texts(1)
 	for _, p := range all {
 		response := p.Totals.Response
+		iterationRate, iterationP99 := phaseIterationCells(p)
 		t.Put(human.Text("phase", phaseName(p)),
 			human.Shown(fmt.Sprintf("%.1f … %.1f s", p.StartSeconds, p.EndSeconds)).With("at_s", p.StartSeconds).With("until_s", p.EndSeconds),
 			human.Shown(offeredText(p)).With("target_rate_ops_per_s", p.TargetPerSec),
@@ -66,10 +68,20 @@ func phasesSection(rec *results.Record) human.Section {
 			latencyCell("p50_us", response, response.P50), latencyCell("p99_us", response, response.P99),
 			latencyCell("p999_us", response, response.P999), latencyCell("max_us", response, response.Max),
 			latencyCell("service_p99_us", p.Totals.Service, p.Totals.Service.P99),
-			human.Shown(steadyText(p.Steadiness)).With("steady", tables.If(p.Steadiness != nil, orZero(p.Steadiness).Steady)))
+			human.Shown(steadyText(p.Steadiness)).With("steady", tables.If(p.Steadiness != nil, orZero(p.Steadiness).Steady)),
+			iterationRate, iterationP99)
 	}
-	t = firstRows(maxPhases, t.Named("phases"))
+	t = firstRows(maxPhases, t.Named("phases").WithoutEmpty())
 	return human.Section{ID: sectionPhases, Title: "Phases (each begins when the previous phase is answered)", Table: t, Notes: more(maxPhases, len(all), "phase")}
+}
+
+// phaseIterationCells returns the figures of a phase's iterations. They are blank if the workload has none.
+func phaseIterationCells(p results.MeasuredPhase) (rate, p99 human.Cell) {
+	if p.Totals.Iterations == nil {
+		return human.Cell{}, human.Cell{}
+	}
+	all := p.Totals.Iterations.All
+	return human.Value("iterations_per_s", all.PerSec, human.Rate), latencyCell("iteration_p99_us", all.Duration, all.Duration.P99)
 }
 
 func phaseName(p results.MeasuredPhase) string {

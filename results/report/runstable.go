@@ -60,6 +60,9 @@ func runsOverview(records []*results.Record, paths []string, width int, room squ
 	if room == whole {
 		doc.Sections = append(doc.Sections, h.byCommand(human.Answer)...)
 	}
+	if room < withoutCommands {
+		doc.Sections = append(doc.Sections, h.outcomesSection())
+	}
 	return doc
 }
 

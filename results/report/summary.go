@@ -23,7 +23,7 @@ const summaryWidth = 80
 const summaryReasons = 3
 
 // Summary writes the facts that a person needs right after a run: the table of the main
-// figures, a row for each command, errors and the verdict, further events, the next steps,
+// figures, a row for each phase, command and outcome, errors and the verdict, further events, the next steps,
 // and the paths of the full reports. A low screen loses details, but never a main figure.
 func Summary(w io.Writer, rec *results.Record, o Options) error {
 	if o.Width <= 0 || o.Width > summaryWidth {
@@ -56,8 +56,10 @@ func Summary(w io.Writer, rec *results.Record, o Options) error {
 		doc := &human.Document{Sections: []human.Section{
 			h.section(o.Width, room),
 			outageSection(rec),
+			shortened(briefPhasesSection(rec), room, "phase"),
 			iterations,
 			commands,
+			shortened(h.outcomesSection(), room, "outcome"),
 			h.verdictSection(quiet, reasons),
 			departuresSection(rec, true),
 			h.screenGates(rec.Gates),
@@ -84,11 +86,24 @@ const (
 	withoutByCommand                 // of several systems, the rows by command; still no detail
 	withoutPublished                 // of several systems, each publishedRow
 	withoutGaps                      // empty lines
-	withoutCommands                  // the row of each; a comparison loses each worseRow that no conclusion names
+	withoutCommands                  // the row of each; a comparison loses its outcomes, and each worseRow that no conclusion names
 	withoutIterations                // the row of each name
+	withFewRows                      // of phases and of outcomes, only the first
 	withFewWarnings                  // the gravest, and a count of the others
 	withoutConditions                // all but the load, and the row of the detection
 )
+
+// fewRows is the number of rows that withFewRows leaves.
+const fewRows = 6
+
+// shortened returns a section with only the first rows of its table, if the screen has no room for all.
+func shortened(s human.Section, room squeeze, thing string) human.Section {
+	if s.Table != nil && room >= withFewRows {
+		s.Notes = more(fewRows, len(s.Table.Rows), thing)
+		s.Table = firstRows(fewRows, s.Table)
+	}
+	return s
+}
 
 // writeScreen writes the fullest form of a summary that fits the screen, or else the shortest.
 func writeScreen(w io.Writer, warnings notice.List, o Options, document func(squeeze) *human.Document) error {

@@ -69,6 +69,7 @@ func (c *core) beforeWait(f *flight, reply *resp.Reply) {
 		c.checkContent(f, reply)
 	}
 	c.checkExpected(f, reply)
+	f.classify(reply.Raw)
 }
 
 // checkReplicas marks a write as failed if the reply to its WAIT shows that too

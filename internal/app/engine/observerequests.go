@@ -54,5 +54,6 @@ func (e *engine) recorderOptions(sampled request.Sink, disturbances results.Mome
 		Fills:         e.FillMisses,
 		Waits:         e.Wait.IsSet(),
 		Iterations:    e.workload.Iterations(),
+		Outcomes:      e.workload.Outcomes(),
 	}
 }

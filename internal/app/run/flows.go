@@ -11,7 +11,7 @@ import (
 	"slotbench/workloads"
 )
 
-// This file decides whether clients wait, and what waits and iterations cannot be combined with.
+// This file decides whether clients wait, and what waits, iterations and outcomes cannot be combined with.
 
 var (
 	waitTimeUnused   = notice.Define("wait_time_unused", notice.Note)
@@ -73,23 +73,27 @@ func (s *Setup) replacesWaitTime() string {
 	return s.openLoopFlag()
 }
 
-// WhyNoTurns says why waits or iterations keep the load from being sent in time slices, or returns "".
+// WhyNoTurns says why waits, iterations or outcomes keep the load from being sent in time slices, or returns "".
 func (s *Setup) WhyNoTurns() string {
 	switch {
 	case s.Plan.Wait.IsSet():
 		return "a wait time does not fit into time slices"
 	case len(s.Plan.Workload.Iterations()) > 0:
 		return "iterations do not fit into time slices"
+	case len(s.Plan.Workload.Outcomes()) > 0: // locks expire and limiters refill while another system has its turn
+		return "the pauses between time slices would change the outcomes"
 	}
 	return ""
 }
 
-// checkFlowDriver refuses a client library for a compiled workload with waits or iterations.
+// checkFlowDriver refuses a client library for a compiled workload with waits, iterations or outcomes.
 func (s *Setup) checkFlowDriver() error {
 	switch {
 	case s.Client.Driver == engine.DriverWire:
 	case len(s.Plan.Workload.Iterations()) > 0:
 		return app.Usagef("workload %s has iterations, which only the default driver sends: leave out --driver %s", s.Plan.Name, s.Client.Driver)
+	case len(s.Plan.Workload.Outcomes()) > 0:
+		return app.Usagef("workload %s has outcomes, which only the default driver counts: remove them, or leave out --driver %s", s.Plan.Name, s.Client.Driver)
 	case s.Plan.Wait.IsSet():
 		return app.Usagef("only the default driver has a wait time: leave out --driver %s, or give a --rate instead", s.Client.Driver)
 	}

@@ -6,7 +6,7 @@ import "slotbench/internal/redis/slot"
 // sent in one piece. It stores their common fields once. In a closed loop with
 // a pipeline, this saves most of the work for each request.
 //
-// The requests were not redirected. Their forms have one answer and a Check, which reads
+// The requests were not redirected. Their forms have one answer. A form's Check reads
 // only the frame and the key of its request.
 type Batch struct {
 	Stream int32
@@ -34,6 +34,7 @@ type Item struct {
 	Op      Op
 	Write   bool
 	Status  Status // OK or Miss, once the request is answered
+	Named   uint8  // as in Outcome
 }
 
 // BatchSource is a Source that can make several requests at once. The requests
@@ -97,7 +98,7 @@ func (b *Batch) Request(i int) *Request {
 		r.Form = b.Forms[e.Op]
 	}
 	r.Outcome = Outcome{
-		Status: e.Status, Node: b.Node, BytesIn: e.BytesIn, Lookups: e.Lookups,
+		Status: e.Status, Named: e.Named, Node: b.Node, BytesIn: e.BytesIn, Lookups: e.Lookups,
 		Ready: b.Ready, Written: b.Written, FirstByte: b.FirstByte, Done: b.Done,
 	}
 	return r

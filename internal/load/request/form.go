@@ -31,6 +31,9 @@ type Form struct {
 	Pieces int
 	// Step is nil unless the request is a step of an iteration. Only the wire driver follows it.
 	Step *Step
+	// Classify, if not nil, returns the number of an answer's outcome among those of the operation,
+	// from 1. raw is as for Check, but may be null. Only the wire driver follows it.
+	Classify func(raw []byte) uint8
 
 	joined []Request // see Request.Pieces
 }

@@ -99,7 +99,7 @@ func (in *Inspector) found(op Op, frame []byte, write bool, answer []byte) (sum 
 		if own := parts; len(in.args) > 0 {
 			sum.Add(keyspec.EvidenceOf(in.args[0]).Lookups(&own, func() [][]byte { return in.args }))
 		}
-		skipReply(&parts)
+		parts.Skip()
 	}
 	return sum
 }
@@ -130,15 +130,4 @@ func (in *Inspector) evidence(op Op, frame []byte) keyspec.Evidence {
 		known.evidence = keyspec.EvidenceOf(name.Text)
 	}
 	return known.evidence
-}
-
-// skipReply passes over one reply with all its elements.
-func skipReply(parts *resp.Elements) {
-	for left := 1; left > 0; left-- {
-		part, ok := parts.Next()
-		if !ok {
-			return
-		}
-		left += part.Len
-	}
 }

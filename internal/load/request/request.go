@@ -93,6 +93,7 @@ func (s Status) Succeeded() bool { return s == OK || s == Miss }
 // Outcome is the result of a request.
 type Outcome struct {
 	Status    Status
+	Named     uint8   // the result of Form.Classify, or 0; it counts only if the request succeeded
 	Node      int16   // index of the node that answered last, or -1
 	Moved     uint8   // number of MOVED answers
 	Ask       uint8   // number of ASK answers

@@ -39,6 +39,17 @@ func (e *Elements) Next() (part Reply, ok bool) {
 	return part, true
 }
 
+// Skip passes over the next part with all its elements.
+func (e *Elements) Skip() {
+	for left := 1; left > 0; left-- {
+		part, ok := e.Next()
+		if !ok {
+			return
+		}
+		left += part.Len
+	}
+}
+
 // List returns the elements of an array of strings and numbers. The argument is
 // a complete reply, such as Reply.Raw.
 func List(raw []byte) iter.Seq[Reply] {

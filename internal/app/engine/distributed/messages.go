@@ -63,6 +63,7 @@ type report struct {
 	Kinds             map[string]int64
 	Flow              throughput.State
 	Recorder, Census  []byte
+	LastNews          []byte // of the recorder, with its last interval
 	Witness           []byte
 	Digest            sinks.DigestSum
 	LedgerLast        int64

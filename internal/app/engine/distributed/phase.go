@@ -249,6 +249,7 @@ func (st *PhaseRun) Report() ([]byte, error) {
 	}
 	if st.recorder != nil && !st.idle {
 		r.Recorder, recorderErr = st.recorder.State()
+		r.LastNews = st.recorder.News()
 		r.Intervals = st.intervals.rest()
 		r.Summary = st.summary()
 	}

@@ -207,6 +207,9 @@ func (t *task) AddReport(agent int, text []byte) error {
 		t.counter.AddFlow(agent, r.Flow)
 	}
 	if t.recorder != nil && r.Recorder != nil {
+		if err := t.recorder.Hear(agent, r.LastNews); err != nil {
+			return err
+		}
 		t.recorder.Forget(agent)
 		if err := t.recorder.Add(r.Recorder, t.coordinator.numbersOf(r.Nodes)); err != nil {
 			return err

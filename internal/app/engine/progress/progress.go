@@ -48,6 +48,8 @@ type State struct {
 	Latest        int                   // index of the agent with that lag; it has no meaning without agents
 	Response      *results.LiveResponse // all response times so far
 	Moving        Moving
+	Commands      map[string]results.LiveCount // by the name of the operation
+	Iterations    map[string]results.LiveCount
 }
 
 // Moving says how far a migration is. It is zero while no slots move.
@@ -172,9 +174,11 @@ func (l *lastReport) state(s *stage, now time.Time) State {
 func LiveOf(r *results.Recorder, ratePerSec float64) Live {
 	return func() State {
 		l, response := r.Live(), r.LiveResponse()
+		commands, iterations := r.LiveByName()
 		return State{
 			Requests: l.Requests, Errors: l.Errors, OpsPerSec: l.OpsPerSec, P50US: l.P50US, P99US: l.P99US, HitRatio: l.HitRatio,
 			OfferedPerSec: ratePerSec, LagP99US: l.LagP99US, Latest: l.Latest, Response: &response,
+			Commands: commands, Iterations: iterations,
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (r *Result) Document() *human.Document {
 	for _, metric := range lists.Where(r.others(), isOccasional) {
 		others = append(others, r.chart(metric))
 	}
-	doc.Sections = append(doc.Sections, bycommand.Iterations(r.systems(r.nameOf)), r.sheet(),
+	doc.Sections = append(doc.Sections, bycommand.Iterations(r.systems(r.nameOf)), bycommand.Outcomes(r.systems(r.nameOf)), r.sheet(),
 		human.Section{Only: human.OffTerminal, Title: "Other metrics", Charts: others},
 		overtime.Systems(lists.Map(r.points(), func(p Point) overtime.System { return overtime.System{Name: r.nameOf(p), Runs: p.runs} })),
 		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)},

@@ -58,7 +58,7 @@ var Formats = new(Report).Output().Formats()
 
 // Output implements experiment.Report.
 func (r *Report) Output() output.Report {
-	out := experiment.Output(r, r.Folder, tables.SheetName, bycommand.IterationsName)
+	out := experiment.Output(r, r.Folder, tables.SheetName, bycommand.IterationsName, bycommand.OutcomesName)
 	operations := func(w io.Writer) error { return r.operationsCSV(w) }
 	out.Exports = append(out.Exports, output.Export{Format: report.FormatOps, Write: operations})
 	return out

@@ -75,6 +75,10 @@ func (m *Server) Close() error { return m.server.Close() }
 func (m *Server) Show(s engine.State) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if s.Commands == nil { // the counters of the measurement stay after it
+		s.Commands = m.state.Commands
+		s.Iterations = m.state.Iterations
+	}
 	m.state = s
 	i := slices.IndexFunc(m.phases, func(p phaseCount) bool { return p.phase == s.Phase })
 	if i < 0 {
@@ -93,6 +97,8 @@ func (m *Server) Describe(out chan<- *prometheus.Desc) {
 	} {
 		out <- d
 	}
+	commandSeries.describe(out)
+	iterationSeries.describe(out)
 }
 
 // Collect implements prometheus.Collector.
@@ -133,11 +139,17 @@ func (m *Server) Collect(out chan<- prometheus.Metric) {
 	if status := s.InterimVerdict(); status != "" {
 		gauge(verdictDesc, 1, status)
 	}
-	if r := s.Response; r != nil {
-		buckets := make(map[float64]uint64, len(r.Below))
-		for i, n := range r.Below {
-			buckets[results.LiveBounds[i]] = n
-		}
-		out <- prometheus.MustNewConstHistogram(responseDesc, r.Count, r.SumSeconds, buckets)
+	if s.Response != nil {
+		out <- histogram(responseDesc, s.Response)
 	}
+	commandSeries.collect(out, s.Commands)
+	iterationSeries.collect(out, s.Iterations)
+}
+
+func histogram(d *prometheus.Desc, times *results.LiveResponse, labels ...string) prometheus.Metric {
+	buckets := make(map[float64]uint64, len(times.Below))
+	for i, n := range times.Below {
+		buckets[results.LiveBounds[i]] = n
+	}
+	return prometheus.MustNewConstHistogram(d, times.Count, times.SumSeconds, buckets, labels...)
 }

@@ -1,0 +1,73 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"slotbench/results"
+	"slotbench/results/bycommand"
+)
+
+func withOutcomes(allowed, other int64) *results.Record {
+	rec := migrated()
+	rec.Totals.Outcomes = []results.OutcomeCount{
+		{Operation: "take", Name: "<b>|a,b", Count: allowed},
+		{Operation: "take", Name: "other", Count: other},
+		{Operation: "idle", Name: "other"},
+	}
+	return rec
+}
+
+func singleSpaced(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+func TestOutcomesInEachFormat(t *testing.T) {
+	rec := withOutcomes(900, 100)
+	if text := summary(t, rec, Options{Height: 24}); !strings.Contains(singleSpaced(text), "take <b>|a,b 900 90.0 % take other 100 10.0 %") {
+		t.Errorf("the summary lacks the outcomes:\n%s", text)
+	}
+	for format, want := range map[string]string{
+		"table":        "take <b>|a,b 900 90.0 %",
+		"markdown":     `\|a,b | 900 | 90.0 %`,
+		"html":         "&lt;b&gt;|a,b",
+		"csv-outcomes": `take,"<b>|a,b",900,0.9`,
+	} {
+		var out strings.Builder
+		err := WriteRuns(&out, format, []*results.Record{rec}, []string{"run"}, Options{})
+		if err != nil || !strings.Contains(singleSpaced(out.String()), want) {
+			t.Errorf("%s lacks %s: %v\n%.3000s", format, want, err, &out)
+		}
+	}
+}
+
+func TestOutcomesOfRunsAreAddedUp(t *testing.T) {
+	runs := []*results.Record{withOutcomes(90, 10), withOutcomes(10, 890)}
+	rows := bycommand.Outcomes([]bycommand.System{{Name: "A", Runs: runs}, {Name: "B", Runs: runs[:1]}}).Table.Rows
+	if !slices.Equal(rows[1], []string{"A", "take", "other", "900", "90.0 %"}) || rows[4][4] != "10.0 %" || strings.Contains(rows[2][4], "%") {
+		t.Errorf("the rows are %q", rows)
+	}
+}
+
+func TestSummaryHasARowForEachPhase(t *testing.T) {
+	rec := migrated()
+	rec.Phases = nil
+	for i := range 10 {
+		totals := results.Totals{OpsPerSec: float64(600 + i), Errors: 7, Response: results.Latency{Count: 5000, P50: 100, P99: 300}}
+		rec.Phases = append(rec.Phases, results.MeasuredPhase{Name: fmt.Sprint("stage", i), TargetPerSec: 9000, Totals: totals})
+	}
+	rec.Phases[9].Totals.OpsPerSec = 6000
+	check := func(o Options, want string) {
+		t.Helper()
+		if text := summary(t, rec, o); !strings.Contains(singleSpaced(text), want) {
+			t.Errorf("no %q in\n%s", want, text)
+		}
+	}
+	check(Options{}, "stage9 9,000 6,000 100 µs 300 µs 7")
+	check(Options{Height: 20}, "4 phases more")
+	for i := range rec.Phases {
+		all := results.Iteration{PerSec: 2000, Duration: results.Latency{Count: 2000, P99: 800, LowerBounds: 700}}
+		rec.Phases[i].Totals.Iterations = &results.Iterations{All: all}
+	}
+	check(Options{}, "stage9 9,000 6,000 300 µs 7 2,000/s ≥800 µs")
+}

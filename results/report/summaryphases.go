@@ -1,0 +1,26 @@
+package report
+
+import (
+	"slotbench/internal/text/human"
+	"slotbench/results"
+)
+
+// briefPhasesSection returns the summary's row for each phase. With iterations, their rate and p99
+// take the place of the median, so that the table fits 80 columns.
+func briefPhasesSection(rec *results.Record) human.Section {
+	if len(rec.Phases) == 0 || rec.Replay != nil {
+		return human.Section{}
+	}
+	t := human.NewTable("phase", "target", "ops/s", "p50", "p99", "errors", "iterations", "iteration p99")
+	for _, p := range rec.Phases {
+		response := p.Totals.Response
+		iterationRate, iterationP99 := phaseIterationCells(p)
+		median := ""
+		if p.Totals.Iterations == nil {
+			median = latencyText(response, response.P50)
+		}
+		t.Add(p.Name, human.Number(p.TargetPerSec), human.Number(p.Totals.OpsPerSec), median, latencyText(response, response.P99),
+			human.Count(p.Totals.Errors), iterationRate.Text, iterationP99.Text)
+	}
+	return human.Section{Gap: true, Table: t.WithoutEmpty()}
+}
