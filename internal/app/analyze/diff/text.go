@@ -6,12 +6,9 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/inventory"
-	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 )
@@ -82,105 +79,6 @@ func span(seconds float64) string {
 	return human.Seconds(seconds)
 }
 
-// lead returns the headline, after the slots to which it applies.
-func (r *Report) lead() []human.Line {
-	const advice = "; give the files of all primaries."
-	switch {
-	case r.common == nil:
-		return append(r.covered.Lead(), r.headline()...)
-	case r.common.slots == nil:
-		return human.Say("For a part of a cluster: OLD and NEW have no slot in common" + advice)
-	}
-	both := inventory.DescribeGaps(slot.Ranges(r.common.slots))
-	return append(human.Say("For a part of a cluster: only the slots "+both+" are in both OLD and NEW, and are compared"+advice), r.headline()...)
-}
-
-// headline returns how much has grown, and what.
-func (r *Report) headline() []human.Line {
-	within := ""
-	if r.Seconds > 0 {
-		within = " in " + span(r.Seconds)
-	}
-	if o := r.Overstated; o != nil {
-		return human.Say(fmt.Sprintf("%s%s by used_memory, which went from %s to %s.", r.signed(o.Growth), within, human.Bytes(o.OldUsedBytes), human.Bytes(o.NewUsedBytes)))
-	}
-	if !r.Changed {
-		text, tone := "Nothing has grown or shrunk"+within, human.Good
-		if r.sizesUnused || r.isGrowthOpen() || r.missedGrowth() > 0 {
-			return human.Say("The number of keys has not changed" + within + ".")
-		}
-		if r.Outside != nil {
-			text, tone = "The keys have not changed"+within, human.Plain
-		}
-		if r.LeftOut != 0 {
-			text += ", as far as the readings can tell"
-		}
-		return []human.Line{{Text: text + ".", Tone: tone}}
-	}
-	if bytes := r.hiddenGrowth(); bytes > 0 {
-		text := fmt.Sprintf("The total is unchanged%s, but a loss hides a growth of %s.", within, r.amount(bytes))
-		return []human.Line{{Text: text, Tone: human.Fair}}
-	}
-	text := r.signed(r.Growth)
-	if r.Error > 0 {
-		text += " ± " + r.amount(r.Error)
-	}
-	if old := r.oldAmount(); old > 0 && math.Abs(r.Growth) >= old/1000 {
-		text += " (" + human.Change(r.Growth/old) + ")"
-	}
-	lines := human.Say(text + within + r.describeLeader() + ".")
-	if prefix, gained := leadingPrefix(r.Kinds); prefix != "" && gained > 2*r.Kinds[0].Growth {
-		lines = append(lines, human.Say(fmt.Sprintf("The key patterns below %s together: %s.", report.Shorten(prefix), r.signed(gained)))...)
-	}
-	return lines
-}
-
-// describeUnusedSizes says which sizes the headline leaves out, although both inputs have them.
-func (r *Report) describeUnusedSizes() []human.Line {
-	if r.isGrowthOpen() {
-		return human.Say("Collections may have gained a further " + r.amount(r.doubtedGrowth) + "; --replication tells.")
-	}
-	if missed := r.missedGrowth(); missed > 0 {
-		text := "used_memory has gained at least " + r.amount(missed) + " that the sizes of the keys do not show; --replication tells."
-		return []human.Line{{Text: text, Tone: human.Fair}}
-	}
-	if !r.sizesUnused {
-		return nil
-	}
-	text := "Only the numbers of keys are compared, not their sizes."
-	if before, after := r.Old.Usages, r.New.Usages; len(before) > 0 && len(before) == len(after) {
-		text += fmt.Sprintf(" used_memory went from %s to %s.",
-			human.Bytes(sumOf(before).UsedBytes), human.Bytes(sumOf(after).UsedBytes))
-	}
-	return []human.Line{{Text: text, Tone: human.Fair}}
-}
-
-// describeLeader returns a clause on the kind that has changed the most in the
-// direction of the whole.
-func (r *Report) describeLeader() string {
-	if len(r.Kinds) == 0 {
-		return ""
-	}
-	k := &r.Kinds[0]
-	if r.Growth < 0 {
-		k = &r.Kinds[len(r.Kinds)-1]
-	}
-	name := report.Shorten(k.Name)
-	text := fmt.Sprintf("; %s alone has %s", name, r.signed(k.Growth))
-	switch share := k.Growth / r.Growth; {
-	case k.Growth == 0, share < 0:
-		return ""
-	case share == 1:
-		text = "; all of it is " + name
-	case share < 1:
-		text = fmt.Sprintf("; %s of it is %s", human.Percent(share), name)
-	}
-	if k.Growth > 0 && k.Forever != nil && *k.Forever == 1 {
-		text += ", which never expires"
-	}
-	return text
-}
-
 // trendTable divides the growth by how long it can go on. People see the notable parts,
 // unless all goes on without end.
 func (r *Report) trendTable() *human.Table {
@@ -245,83 +143,6 @@ func (r *Report) changeData(oldKeys, newKeys, oldBytes, newBytes uint64) human.C
 
 func (r *Report) amountData(name string, amount float64) human.Cell {
 	return report.InUnit(name, amount, r.Unit)
-}
-
-func (r *Report) forecastLines() []human.Line {
-	f := r.Forecast
-	if f == nil {
-		return nil
-	}
-	name := r.nameOfForecast()
-	uses := fmt.Sprintf("uses %s of %s", human.Bytes(f.UsedBytes), human.Bytes(f.fullBytes()))
-	if f.Evicts {
-		uses += " and evicts keys at its maxmemory of " + human.Bytes(f.Maxmemory)
-	} else if f.Maxmemory > 0 {
-		uses += " (its maxmemory)"
-	}
-	event := "cuts into its headroom"
-	if f.byLimit {
-		event = "is full"
-	}
-	line := human.Line{Tone: human.Fair}
-	switch {
-	case r.isForecastLate():
-		return r.lateForecastLines(uses)
-	case f.DaysToReserve == nil:
-		return human.Say(fmt.Sprintf("If this goes on, no node %s within %d years. The fullest %s.", event, MaxDays/365, uses))
-	case f.UsedBytes >= f.fullBytes():
-		return []human.Line{{Text: fmt.Sprintf("Already, %s does not fit: it %s.", name, uses), Tone: human.Bad}}
-	case *f.DaysToReserve == 0:
-		line = human.Line{Text: fmt.Sprintf("Already, %s has cut into its headroom: it %s.", name, uses), Tone: human.Bad}
-		if f.DaysToFull != nil {
-			line.Text += fmt.Sprintf(" If this goes on, it is full %s.", when(*f.DaysToFull, f.FullAt))
-		}
-	default:
-		line.Text = fmt.Sprintf("If this goes on, %s %s %s", name, event, when(*f.DaysToReserve, f.ReserveAt))
-		if f.DaysToFull != nil && f.Node.Reserve > 0 {
-			line.Text += ", and is full " + when(*f.DaysToFull, f.FullAt)
-		}
-		line.Text += fmt.Sprintf(". It %s, and gains %s a day.", uses, human.Bytes(f.PerDay))
-	}
-	return []human.Line{line}
-}
-
-// lateForecastLines returns the times by the least growth of used_memory. In a cluster, it is
-// unknown which nodes have that growth.
-func (r *Report) lateForecastLines(uses string) []human.Line {
-	line := human.Line{Text: fmt.Sprintf("Now, %s %s.", r.nameOfForecast(), uses), Tone: human.Fair}
-	var events []string
-	if days := r.daysWith(r.missedGrowth(), (*Forecast).reserveBytes); days == 0 {
-		line = human.Line{Text: fmt.Sprintf("Already, %s has cut into its headroom: it %s.", r.nameOfForecast(), uses), Tone: human.Bad}
-	} else if r.Forecast.Node.Reserve > 0 {
-		events = append(events, "cuts into its headroom "+when(days, time.Time{}))
-	}
-	if days := r.daysWith(r.missedGrowth(), (*Forecast).fullBytes); days <= MaxDays {
-		events = append(events, "is full "+when(days, time.Time{}))
-	}
-	subject := "it"
-	if len(r.Nodes) > 0 {
-		subject = "a node that has all the unexplained gain"
-	}
-	line.Text += fmt.Sprintf(" If used_memory goes on growing, %s %s at the latest.", subject, strings.Join(events, " at the latest, and "))
-	return []human.Line{line}
-}
-
-func (r *Report) nameOfForecast() string { return r.nameOfNode(r.Forecast.Name) }
-
-func (r *Report) nameOfNode(name string) string {
-	if len(r.Nodes) == 0 {
-		return "the server"
-	}
-	return name
-}
-
-func when(days float64, at time.Time) string {
-	after := span(days*daySeconds) + " after NEW"
-	if at.IsZero() {
-		return after
-	}
-	return fmt.Sprintf("on %s (%s)", at.Format(time.DateOnly), after)
 }
 
 func (r *Report) kindsSection(title string, kinds []Kind) human.Section {
@@ -450,75 +271,3 @@ func (r *Report) inputsSection() human.Section {
 	}
 	return human.Section{Title: "Compared", Table: t.WithoutEmpty()}
 }
-
-func (r *Report) assumptionsSection() human.Section {
-	if r.Forecast == nil {
-		return human.Section{}
-	}
-	t := human.Figures()
-	r.Forecast.Node.AddFacts(t, r.Forecast.Overhead)
-	return human.Section{Title: "Assumed", Table: t}
-}
-
-// Sheet returns a row for the total, and for each kind, node and key.
-func (r *Report) Sheet() [][]string {
-	s := report.NewSheet("row", "name", "state", "growth", "growth_by_keys", "growth_by_size", "growth_error",
-		"old_keys", "new_keys", "old_bytes", "new_bytes", "never_expire_share", "seconds")
-	add := func(row, name string, growth float64, sums [4]uint64, more map[string]string) {
-		more["row"] = row
-		more["name"] = name
-		more["growth"] = whole(growth)
-		more["old_keys"] = report.Uint(sums[0])
-		more["new_keys"] = report.Uint(sums[1])
-		if r.byBytes {
-			more["old_bytes"] = report.Uint(sums[2])
-			more["new_bytes"] = report.Uint(sums[3])
-		}
-		s.Add(more)
-	}
-	total := map[string]string{"growth_error": whole(r.Error)}
-	if r.Seconds > 0 {
-		total["seconds"] = report.Float(r.Seconds)
-	}
-	add("total", "", r.Growth, [4]uint64{r.Old.Keys, r.New.Keys, r.Old.Bytes, r.New.Bytes}, total)
-	for _, k := range r.Kinds {
-		more := map[string]string{
-			"state": k.State, "growth_by_keys": whole(k.ByKeys), "growth_by_size": whole(k.BySize), "growth_error": whole(k.Error),
-		}
-		if k.Forever != nil {
-			more["never_expire_share"] = report.Float(*k.Forever)
-		}
-		add("kind", k.Name, k.Growth, [4]uint64{k.OldKeys, k.NewKeys, k.OldBytes, k.NewBytes}, more)
-	}
-	if t := r.Trend; t != nil {
-		s.Add(map[string]string{"row": "trend", "name": "lasting", "growth": whole(t.Lasting.Bytes)})
-		s.Add(map[string]string{"row": "trend", "name": "ending", "growth": whole(t.endingBytes())})
-		s.Add(map[string]string{"row": "trend", "name": "one_time", "growth": whole(t.OneTimeBytes)})
-	}
-	if o := r.Outside; o != nil {
-		s.Add(map[string]string{"row": "outside_keys", "growth": whole(o.Growth)})
-	}
-	if o := r.Overstated; o != nil {
-		s.Add(map[string]string{"row": "by_used_memory", "growth": whole(o.Growth)})
-	}
-	for _, g := range r.Gates {
-		s.Add(map[string]string{"row": "gate", "name": g.Gate, "state": g.Outcome})
-	}
-	for _, n := range r.Nodes {
-		add("node", n.Name, n.Growth, [4]uint64{n.OldKeys, n.NewKeys, n.OldBytes, n.NewBytes}, map[string]string{})
-	}
-	for _, k := range r.Keys {
-		cells := map[string]string{"row": "key", "name": k.Name, "state": Grew, "new_bytes": report.Uint(k.Bytes)}
-		if k.OldBytes == 0 {
-			cells["state"] = Appeared
-		}
-		if !k.AtMost {
-			cells["old_bytes"] = report.Uint(k.OldBytes)
-			cells["growth"] = report.Uint(k.Bytes - k.OldBytes)
-		}
-		s.Add(cells)
-	}
-	return s.Rows()
-}
-
-func whole(x float64) string { return fmt.Sprint(int64(math.Round(x))) }
