@@ -29,15 +29,16 @@ type batch struct {
 
 // item is one key of a batch.
 type item struct {
-	end      int // the offset of the key's end in batch.text
-	bytes    uint64
-	elements uint64
-	kind     rdb.Kind
-	encoding rdb.Encoding
-	shared   bool
-	thread   uint16 // of batch.server
-	db       int32
-	idle     uint32 // 1 + the seconds since the last use; 0: unknown
+	end       int // the offset of the key's end in batch.text
+	bytes     uint64
+	elements  uint64
+	textBytes uint64
+	kind      rdb.Kind
+	encoding  rdb.Encoding
+	shared    bool
+	thread    uint16 // of batch.server
+	db        int32
+	idle      uint32 // 1 + the seconds since the last use; 0: unknown
 
 	expireMillis int64 // Unix time in milliseconds; 0: never
 }
@@ -45,6 +46,7 @@ type item struct {
 func (it *item) set(e *rdb.Entry, expireMillis int64) {
 	it.bytes = e.MemoryBytes
 	it.elements = e.Elements
+	it.textBytes = e.TextBytes
 	it.kind = e.Kind
 	it.encoding = e.Encoding
 	it.shared = e.Shared
@@ -120,6 +122,7 @@ func (d *dump) addBatch(w *worker, b *batch) {
 		e.Text = b.text[from:it.end]
 		e.Bytes, e.Elements, e.Kind, e.Encoding, e.DB, e.idle = it.bytes, it.elements, it.kind, it.encoding, int(it.db), it.idle
 		e.Shared = it.shared
+		e.SetTextBytes(it.textBytes)
 		e.home = threadload.Home{Server: b.server, Thread: int(it.thread)}
 		e.setExpiry(it.expireMillis, b.nowMillis)
 		from = it.end

@@ -173,6 +173,9 @@ func (l *changeLog) count(w *worker, note *Note) {
 			HasBytes: true, HasKind: f.Kind != rdb.None, HasTTL: true, HasDB: true,
 		}
 		e.setExpiry(f.ExpireMillis, now)
+		if f.HasTextBytes {
+			e.SetTextBytes(f.TextBytes)
+		}
 		if l.hasIdle {
 			e.SetIdle(0)
 		}

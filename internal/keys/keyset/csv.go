@@ -53,6 +53,10 @@ const (
 	ttlColumn    // in seconds; negative: never
 	expiryColumn // the time of expiry; empty: never
 	idleColumn   // the seconds since the last use
+
+	// These columns play no part in recognising a table, and a cell without a number is ignored.
+	dbColumn
+	textBytesColumn // the length of a string
 	columnsKnown
 )
 
@@ -359,7 +363,7 @@ func isQuantity(text []byte) bool {
 }
 
 // knownNames holds the names of the columns in reports.
-var knownNames = [columnsKnown]string{"key", "bytes", "ops", "type", "encoding", "elements", "ttl", "expiry", "idle"}
+var knownNames = [columnsKnown]string{"key", "bytes", "ops", "type", "encoding", "elements", "ttl", "expiry", "idle", "database", "length"}
 
 // names returns the name of each column in the order of the record.
 func (c *columns) names() []string {

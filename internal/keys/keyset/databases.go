@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/known"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
@@ -33,7 +34,7 @@ func (o *Options) wantsDB(db int) bool { return o.DBs == nil || slices.Contains(
 func (f Format) withDBs() bool { return f == RDB || f == AOF || f == Live }
 
 // errNoDBs is the error if --db is set and an input does not contain databases.
-var errNoDBs = errors.New("it does not say which database a key is in: only running servers, RDB and append-only files do")
+var errNoDBs = errors.New("--db cannot select its keys: that works only for running servers, RDB and append-only files")
 
 // addDB adds keys of a database.
 func (n *Note) addDB(more Database) {
@@ -45,6 +46,32 @@ func (n *Note) addDB(more Database) {
 	case len(n.DBs) < maxDatabases:
 		n.DBs = slices.Insert(n.DBs, at, more)
 	}
+}
+
+// Databases returns the sums of each database that holds keys, over all inputs. It returns
+// nil unless the notes on the inputs account for every key.
+func (s *Summary) Databases() []Database {
+	var all Note
+	for i := range s.Inputs {
+		for _, db := range s.Inputs[i].DBs {
+			if db.Keys > 0 {
+				all.addDB(db)
+			}
+		}
+	}
+	if lists.SumOf(all.DBs, func(db Database) uint64 { return uint64(db.Keys) }) != s.Keys {
+		return nil
+	}
+	return all.DBs
+}
+
+// NamesDB reports whether an input is a URL that selects a database.
+func NamesDB(input string) bool {
+	if !IsLive(input) {
+		return false
+	}
+	u, err := endpoint.Parse(input)
+	return err == nil && u.NamesDB
 }
 
 // pickedDB returns the options for a URL. If the URL names a database, they are

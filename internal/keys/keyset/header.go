@@ -228,6 +228,11 @@ func parseHeader(line []byte, separator byte, rest []byte) *columns {
 	if c.at[keyColumn] == absent || !plain && c.known() < 2 {
 		return nil
 	}
+	names = lists.Map(names, columnName)
+	c.at[dbColumn] = slices.IndexFunc(names, func(name string) bool { return name == "database" || name == "db" })
+	if ours { // other programs need not give an integer the length of its text
+		c.at[textBytesColumn] = slices.Index(names, "len_largest_element")
+	}
 	return c
 }
 
@@ -323,7 +328,7 @@ var nameOnly = regexp.MustCompile(`^["' ]*\pL[\pL\pN _()-]*["' ]*$`)
 
 // known returns the number of columns with a known meaning.
 func (c *columns) known() (n int) {
-	for _, at := range c.at {
+	for _, at := range c.at[:dbColumn] {
 		if at != absent {
 			n++
 		}

@@ -28,6 +28,10 @@ type jsonKey struct {
 	Idle      *json.Number `json:"idle"`
 	Expiry    any          `json:"expiry"`
 	Expire    any          `json:"expiration"`
+
+	// These are ignored unless they are numbers.
+	DB        json.RawMessage `json:"database"`
+	TextBytes json.RawMessage `json:"len_largest_element"`
 }
 
 // addJSONLine reads a line with an object that describes a key, or with a key
@@ -94,7 +98,7 @@ func jsonFields(line []byte) (p rowValues, unit uint64, ok bool) {
 
 // addJSONEntry adds the key of an object.
 func (w *worker) addJSONEntry(k *jsonKey) error {
-	p := rowValues{keyColumn: []byte(*k.Key)}
+	p := rowValues{keyColumn: []byte(*k.Key), dbColumn: k.DB, textBytesColumn: k.TextBytes}
 	if k.KeyBytes != nil {
 		p[keyColumn] = k.KeyBytes
 	}

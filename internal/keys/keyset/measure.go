@@ -229,6 +229,9 @@ func readLengths(ctx context.Context, client redisclient.Client, keys []*liveKey
 			length, err := lengths[i].Int64() // 0 if the key was deleted, or has another type than guessed
 			k.Elements = uint64(length)
 			k.hasLength = err == nil
+			if k.hasLength && k.Kind == rdb.String {
+				k.SetTextBytes(k.Elements)
+			}
 		}
 	}
 	return nil

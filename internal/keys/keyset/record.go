@@ -88,11 +88,29 @@ func (w *worker) addRow(p *rowValues, unit uint64) (err error) {
 	if err := w.setValueFields(e, p); err != nil {
 		return err
 	}
+	if db, isNumber := wholeNumber(p[dbColumn]); isNumber {
+		e.DB, e.HasDB = db, true
+	}
 	if isTotal(e.Text) {
 		w.sums.totals = append(w.sums.totals, e.Bytes, e.Ops)
 	}
 	w.addKey(e)
 	return nil
+}
+
+// wholeNumber parses a cell of up to nine digits, which blanks may pad.
+func wholeNumber(cell []byte) (n int, isNumber bool) {
+	const maxDigits = 9
+	digits := 0
+	for _, c := range cell {
+		if isDigit(c) {
+			n = 10*n + int(c-'0')
+			digits++
+		} else if c != ' ' {
+			return 0, false
+		}
+	}
+	return n, digits > 0 && digits <= maxDigits
 }
 
 // totalNames holds the labels that spreadsheets give to a totals row.
@@ -139,6 +157,9 @@ func (w *worker) setValueFields(e *Key, p *rowValues) (err error) {
 		}
 		if e.Elements, err = quantity(p[elementsColumn]); err != nil {
 			return fmt.Errorf("elements %s: %w", snippet(p[elementsColumn]), err)
+		}
+		if length, isNumber := wholeNumber(p[textBytesColumn]); isNumber {
+			e.SetTextBytes(uint64(length))
 		}
 	}
 	if p[idleColumn] != nil {
@@ -213,7 +234,7 @@ func (c *columns) pickPlain(record []byte, p *rowValues) error {
 			cut := c.cut(record, within)
 			text, record = record[:cut:cut], record[cut+1:]
 		}
-		for known, at := range c.at {
+		for known, at := range &c.at {
 			if at == i {
 				p[known] = text
 				break

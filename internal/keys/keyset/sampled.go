@@ -4,7 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/walk"
 )
 
@@ -20,9 +22,10 @@ type scanner struct {
 	strata       *strata
 
 	seen             int
-	expiring         uint64     // the keys so far that have a time to live, or are guessed to
-	largest, hottest topWeights // nothing is guessed about such keys, since reports name them
-	group            []liveKey  // reused for each group of keys
+	expiring         uint64            // the keys so far that have a time to live, or are guessed to
+	largest, hottest topWeights        // nothing is guessed about such keys, since reports name them
+	largestOfKind    [rdb.Kinds]uint64 // the most bytes of a key whose type was read
+	group            []liveKey         // reused for each group of keys
 }
 
 // liveKey is a key of a running server while it is being measured.
@@ -119,6 +122,9 @@ func (s *scanner) addGroup(ctx context.Context, names []string) error {
 		return err
 	}
 	if err := s.completeSizes(ctx, keys); err != nil {
+		return err
+	}
+	if err := s.confirmLargestKinds(ctx, keys); err != nil {
 		return err
 	}
 	s.w.mu.Lock()
@@ -225,6 +231,40 @@ func (s *scanner) completeSizes(ctx context.Context, keys []liveKey) error {
 		elements = ExactElements
 	}
 	return s.measure(ctx, s.client, pick(keys, (*liveKey).mayBePartial), elements)
+}
+
+// confirmLargestKinds reads the type of each key that would be the largest of its
+// guessed type, since reports name such a key. That soon becomes rare.
+func (s *scanner) confirmLargestKinds(ctx context.Context, keys []liveKey) error {
+	for i := range keys {
+		if k := &keys[i]; !k.KindGuessed {
+			s.largestOfKind[k.Kind] = max(s.largestOfKind[k.Kind], k.Bytes)
+		}
+	}
+	larger := pick(keys, func(k *liveKey) bool { return k.KindGuessed && k.Bytes > s.largestOfKind[k.Kind] })
+	if len(larger) == 0 {
+		return nil
+	}
+	var batch redisclient.Batch
+	replies := lists.Map(larger, func(k *liveKey) *redisclient.Reply { return batch.Add("TYPE", k.name) })
+	if err := s.client.Send(ctx, batch); err != nil {
+		return err
+	}
+	for i, k := range larger {
+		name, _ := replies[i].Text()
+		kind := rdb.ParseKind(name)
+		if kind == rdb.None { // the key was deleted meanwhile
+			continue
+		}
+		if kind != k.Kind {
+			k.Kind = kind
+			k.Elements = 0
+			k.class.mixed |= kindTrait
+		}
+		k.KindGuessed = false
+		s.largestOfKind[kind] = max(s.largestOfKind[kind], k.Bytes)
+	}
+	return nil
 }
 
 // pick returns the keys that meet a condition.

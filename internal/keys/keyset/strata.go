@@ -216,6 +216,7 @@ func (c *class) complete(e *Key, asked traits) {
 			c.late++
 		}
 		e.Estimated = true
+		e.KindGuessed = asked&kindTrait == 0
 		e.Kind, e.HasKind = last.Kind, last.HasKind
 		e.copyTTL(last)
 		e.idle = last.idle

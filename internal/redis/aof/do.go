@@ -119,13 +119,17 @@ func (s *Keyspace) Unfollowed() map[string]uint64 { return s.unfollowed }
 // generic effect listed in keyspec, such as "may remove the key".
 func (s *Keyspace) assume(name []byte, k keyspec.Key) {
 	now, there := s.find(name)
+	if now.kind == rdb.String && k.Effect.Has(keyspec.Writes) {
+		now.roughLength = true
+		s.put(s.selected, name, now)
+	}
 	switch e := k.Effect; {
 	case !e.Has(keyspec.Writes):
 	case e.Has(keyspec.Removes):
 		s.remove(s.selected, name)
 	case e.Has(keyspec.Present):
 		if !there || now.kind != k.Kind && k.Kind != rdb.None {
-			s.put(s.selected, name, key{kind: k.Kind})
+			s.put(s.selected, name, key{kind: k.Kind, roughLength: true})
 		}
 	case e.Has(keyspec.MayRemove):
 		if !there && k.Kind != rdb.None {

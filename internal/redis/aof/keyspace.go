@@ -62,6 +62,7 @@ type key struct {
 	kind        rdb.Kind
 	shared      bool // as in rdb.Entry
 	hyperLogLog bool
+	roughLength bool // the length depends on the value, as that of a counter does
 	integer     bool // whether a string is an integer
 	unsure      bool // the key may not exist, because of a command without a handler
 }
@@ -104,6 +105,8 @@ type FoundKey struct {
 	Kind         rdb.Kind
 	Elements     uint64 // largest possible number of elements
 	Bytes        uint64 // approximate memory
+	TextBytes    uint64 // the length of a string, if HasTextBytes is set
+	HasTextBytes bool
 	Encoding     rdb.Encoding
 	Shared       bool  // as in rdb.Entry
 	ExpireMillis int64 // Unix time; 0: never
@@ -125,6 +128,8 @@ func (s *Keyspace) Each(endMillis int64, do func(*FoundKey)) {
 			if c := k.value; c != nil {
 				f.Elements = c.maxLen
 			}
+			f.TextBytes = k.length
+			f.HasTextBytes = k.kind == rdb.String && !k.roughLength && !k.unsure && !s.missed
 			f.Bytes, f.Encoding = k.memory(s.estimator, len(name))
 			do(&f)
 		}

@@ -62,7 +62,9 @@ func (s *Keyspace) lengthen(c *Command, to func(uint64) uint64) {
 	if k.kind != rdb.String {
 		k = key{}
 	}
-	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: to(k.length), expiry: k.expiry, hyperLogLog: c.is(0, "PFADD") || c.is(0, "PFMERGE")})
+	hyperLogLog := c.is(0, "PFADD") || c.is(0, "PFMERGE")
+	rough := k.roughLength || k.unsure || hyperLogLog || c.is(0, "INCRBYFLOAT")
+	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: to(k.length), roughLength: rough, expiry: k.expiry, hyperLogLog: hyperLogLog})
 }
 
 func atLeast(length int) func(uint64) uint64 {
@@ -81,7 +83,7 @@ func (s *Keyspace) count(c *Command) {
 	if !there || k.kind != rdb.String {
 		k = key{length: 1, shared: true}
 	}
-	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: k.length, integer: true, shared: k.shared, expiry: k.expiry})
+	s.put(s.selected, c.Args[1], key{kind: rdb.String, length: k.length, roughLength: true, integer: true, shared: k.shared, expiry: k.expiry})
 }
 
 // bitField applies BITFIELD key [SET type offset value | INCRBY …], which
@@ -117,15 +119,17 @@ func (s *Keyspace) bitField(c *Command) {
 // long as the longest source. If no source exists, the destination is removed.
 func (s *Keyspace) bitOperation(c *Command) {
 	longest, unsure := uint64(0), false
+	rough := false
 	for _, name := range c.Args[3:] {
 		k, _ := s.find(name)
 		longest, unsure = max(longest, k.length), unsure || k.unsure
+		rough = rough || k.roughLength
 	}
 	if longest == 0 {
 		s.remove(s.selected, c.Args[2])
 		return
 	}
-	s.put(s.selected, c.Args[2], key{kind: rdb.String, length: longest, unsure: unsure})
+	s.put(s.selected, c.Args[2], key{kind: rdb.String, length: longest, roughLength: rough, unsure: unsure})
 }
 
 // The sizes of a HyperLogLog in bytes: an empty one, each element of a sparse

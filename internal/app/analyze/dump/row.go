@@ -15,19 +15,20 @@ import (
 
 // Row is the output for a key. Unknown fields are nil or empty.
 type Row struct {
-	DB       *int     `json:"database,omitempty"`
-	Type     string   `json:"type,omitempty"`
-	Key      string   `json:"key"`
-	KeyBytes []byte   `json:"key_base64,omitempty"`
-	Bytes    *uint64  `json:"bytes,omitempty"`
-	Encoding string   `json:"encoding,omitempty"`
-	Elements *uint64  `json:"elements,omitempty"`
-	Expiry   string   `json:"expiry,omitempty"`
-	TTL      *float64 `json:"ttl,omitempty"`
-	Slot     int      `json:"slot"`
-	Node     string   `json:"node,omitempty"`
-	Ops      *uint64  `json:"ops,omitempty"`
-	Idle     *uint64  `json:"idle,omitempty"` // seconds since the last use
+	DB        *int     `json:"database,omitempty"`
+	Type      string   `json:"type,omitempty"`
+	Key       string   `json:"key"`
+	KeyBytes  []byte   `json:"key_base64,omitempty"`
+	Bytes     *uint64  `json:"bytes,omitempty"`
+	Encoding  string   `json:"encoding,omitempty"`
+	Elements  *uint64  `json:"elements,omitempty"`
+	TextBytes *uint64  `json:"len_largest_element,omitempty"` // the length of a string
+	Expiry    string   `json:"expiry,omitempty"`
+	TTL       *float64 `json:"ttl,omitempty"`
+	Slot      int      `json:"slot"`
+	Node      string   `json:"node,omitempty"`
+	Ops       *uint64  `json:"ops,omitempty"`
+	Idle      *uint64  `json:"idle,omitempty"` // seconds since the last use
 }
 
 // The format in which redis-rdb-tools writes expiry timestamps.
@@ -54,6 +55,7 @@ func NewRow(k *keyset.Key, t *slot.Topology) Row {
 		r.Type = k.Kind.String()
 		r.Encoding = k.Encoding.String()
 		r.Elements = report.Known(k.Elements, k.Elements > 0)
+		r.TextBytes = report.Known(k.TextBytes())
 	}
 	if k.HasTTL {
 		r.TTL = new(ttlOf(k))

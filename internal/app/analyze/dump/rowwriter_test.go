@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/human"
 )
 
@@ -28,6 +29,10 @@ func FuzzRowWriter(f *testing.F) {
 		}
 		if has(5) {
 			key.SetIdle(time.Minute)
+		}
+		if has(6) {
+			key.Kind = rdb.String
+			key.SetTextBytes(uint64(n))
 		}
 		var got, want bytes.Buffer
 		row := NewRow(key, nil)
