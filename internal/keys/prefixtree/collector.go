@@ -13,14 +13,15 @@ type Collector struct {
 	prefix   string
 	counters []*Counter
 
-	mu    sync.Mutex // guards table while counters are in use
-	table *table
+	mu        sync.Mutex // guards table and databases while counters are in use
+	table     *table
+	databases databases
 }
 
 // New returns an empty Collector. It counts only the keys that begin with prefix,
 // in which * stands for an id or a value.
 func New(prefix string) *Collector {
-	return &Collector{prefix: prefix, table: newTable(MaxForms, maxTextBytes)}
+	return &Collector{prefix: prefix, table: newTable(MaxForms, maxTextBytes), databases: databases{unknown: prefix != ""}}
 }
 
 // The limits of a Counter's own table. When it is full, the Counter empties it
@@ -34,20 +35,27 @@ const (
 type Counter struct {
 	collector *Collector
 	table     *table
+	db        int        // of the keys in table; unbound before the first key
 	form      []byte     // reused by Add
 	recent    [64]uint32 // 1 + the positions in table.forms of the latest forms that end in a number
 }
 
+// unbound is the database of a Counter that has had no key yet, at most operations.
+const unbound = noDatabase - 1
+
 // NewCounter returns a Counter for one goroutine. Only one goroutine at a time
 // may call NewCounter.
 func (c *Collector) NewCounter() *Counter {
-	counter := &Counter{collector: c, table: newTable(counterForms, counterTextBytes)}
+	counter := &Counter{collector: c, db: unbound, table: newTable(counterForms, counterTextBytes)}
 	c.counters = append(c.counters, counter)
 	return counter
 }
 
 // Add adds a key, or an operation on one.
 func (c *Counter) Add(k *keyset.Key) {
+	if db := databaseOf(k); db != c.db && k.Count > 0 {
+		c.switchTo(db)
+	}
 	text := k.Text
 	if prefix := c.collector.prefix; prefix != "" {
 		length := prefixLength(text, prefix)
@@ -105,10 +113,19 @@ func (c *Counter) find(text []byte, t traits) int {
 func (c *Counter) flush() {
 	c.collector.mu.Lock()
 	defer c.collector.mu.Unlock()
+	if c.db != unbound {
+		c.collector.addToDatabase(c.db, c.table)
+	}
 	c.table.moveTo(c.collector.table)
 	// If the forms are too many for it anyway, the table had better fit into the processor's cache.
 	if len(c.collector.table.forms) > 2*counterForms && c.table.maxForms == counterForms {
 		c.table = newTable(counterForms/16, counterTextBytes)
+	}
+}
+
+func (c *Collector) flushCounters() {
+	for _, counter := range c.counters {
+		counter.flush()
 	}
 }
 

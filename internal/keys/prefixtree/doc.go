@@ -43,6 +43,9 @@
 // Two keyspaces are compared in one tree, which is built from the forms of both
 // (compare.go). A summary file stores patterns, not forms (section.go).
 //
+// If several databases hold keys, each has a table and a tree of its own as well
+// (databases.go). These tables share one limit, and do not affect the tree of all keys.
+//
 // # Invariants
 //
 //   - Each form goes to exactly one branch, so the rows below a row add up to it.

@@ -20,6 +20,8 @@ const maxStoredPatterns = 4096
 type Section struct {
 	Patterns partfile.List[storedPattern] `json:"rows"`
 	Quantum  [loads]float64               `json:"quantum,omitzero"`
+	// Databases is empty if the databases are unknown. A single one does not repeat the patterns.
+	Databases partfile.List[storedDatabase] `json:"databases,omitempty"`
 }
 
 // storedPattern holds those keys of a pattern that have the same traits.
@@ -37,9 +39,11 @@ type storedPattern struct {
 }
 
 // Section returns the tree as it is stored in a summary file.
-func (tree *Tree) Section() *Section {
+func (tree *Tree) Section() *Section { return tree.section(maxStoredPatterns) }
+
+func (tree *Tree) section(maxPatterns int) *Section {
 	leaves := tree.leaves(nil, tree.Rows, 0)
-	for least := 1e-6; len(leaves) > maxStoredPatterns && least < 1; least *= 2 {
+	for least := 1e-6; len(leaves) > maxPatterns && least < 1; least *= 2 {
 		leaves = tree.leaves(nil, tree.Rows, least)
 	}
 	s := &Section{Quantum: tree.table.quantum}
@@ -87,6 +91,13 @@ func (r *Row) isSingle() bool { return !strings.ContainsAny(r.Name, "*<") }
 
 // AddSection adds the patterns of a summary file.
 func (c *Collector) AddSection(s *Section) error {
+	if err := c.addStoredDatabases(s); err != nil {
+		return err
+	}
+	return c.addPatterns(s)
+}
+
+func (c *Collector) addPatterns(s *Section) error {
 	for i := range s.Patterns {
 		k := &s.Patterns[i]
 		if len(k.Amounts) != amounts || k.Life > endless || k.ID >= idClasses || len(k.Form) > 2*maxFormBytes ||

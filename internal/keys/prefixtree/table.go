@@ -55,8 +55,11 @@ func hashOf(text []byte, t traits) uint64 {
 	return maphash.Bytes(hashSeed, text) + uint64(t.number())*spread
 }
 
+// leastIndex is the length of the index of an empty table.
+const leastIndex = 512
+
 func newTable(maxForms, maxText int) *table {
-	return &table{index: make([]uint32, 512), maxForms: maxForms, maxText: maxText}
+	return &table{index: make([]uint32, leastIndex), maxForms: maxForms, maxText: maxText}
 }
 
 func (t *table) textOf(f *form) []byte { return t.text[f.from : f.from+uint32(f.length)] }
@@ -117,6 +120,18 @@ func (t *table) touchIndex(forms []form) {
 		sum += t.index[uint32(forms[i].hash)&t.mask()]
 	}
 	t.touched = byte(sum)
+}
+
+// fitIndex shortens the index of a table that has lost forms.
+func (t *table) fitIndex() {
+	length := leastIndex
+	for length < 2*len(t.forms) {
+		length *= 2
+	}
+	if length < len(t.index) {
+		t.index = make([]uint32, length)
+		t.reindex()
+	}
 }
 
 func (t *table) reindex() {

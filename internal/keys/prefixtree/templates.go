@@ -15,6 +15,7 @@ import (
 // AddTemplates adds the keys of templates. Parts of earlier releases have no
 // Section, but only these.
 func (c *Collector) AddTemplates(templates []*template.Template) {
+	c.forgetDatabases()
 	for _, t := range templates {
 		c.addTemplate(t)
 	}

@@ -78,14 +78,13 @@ func (c *Collector) Tree() *Tree {
 	if len(list) > 0 {
 		tree.Rows = b.below(position{prefix: c.prefix, first: c.prefix == "", root: true}, list)
 	}
+	t.sorter = sorter{} // hundreds of databases must not keep one each
 	return tree
 }
 
 // trunk returns a Tree with the totals of all keys, but without rows.
 func (c *Collector) trunk() *Tree {
-	for _, counter := range c.counters {
-		counter.flush()
-	}
+	c.flushCounters()
 	tree := &Tree{table: c.table}
 	for i := range c.table.forms {
 		f := &c.table.forms[i]
