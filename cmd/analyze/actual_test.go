@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"reflect"
+	"regexp"
+	"strings"
 	"testing"
 
 	"slotbench/internal/redis/peer"
@@ -13,6 +15,9 @@ func TestRealNodesStandBesideAssumedOnes(t *testing.T) {
 	plain, assumed := keysReport(t, "", url), keysReport(t, "", url, "--nodes=3,6")
 	if a := assumed.Actual; a == nil || !reflect.DeepEqual(a.Nodes, plain.Nodes) || !reflect.DeepEqual(a.Skew, plain.Skew) {
 		t.Errorf("got %+v, want the nodes %+v", a, plain.Nodes)
+	}
+	if got, want := expect(t, []string{"keys", url, "--format=csv-actual"}), expect(t, []string{"keys", url, "--format=csv-actual", "--nodes=3"}); got != want {
+		t.Errorf("without --nodes, csv-actual is %q, want %q", got, want)
 	}
 	if !assumed.Assumed || len(assumed.Nodes) != 3 || plain.Actual != nil {
 		t.Errorf("%d assumed nodes; without --nodes, actual is %+v", len(assumed.Nodes), plain.Actual)
@@ -29,7 +34,13 @@ func TestRealServersStandBesideAssumedNodes(t *testing.T) {
 	}
 	for _, inputs := range [][]string{urls, dumps} {
 		expect(t, append([]string{"keys"}, inputs...), "(assumed)", "2 servers, with a real skew of 1.500 by keys", "75.0 %")
+		markdown := expect(t, append([]string{"keys", "--format=md"}, inputs...))
+		unfolded, _, _ := strings.Cut(markdown, "<details>")
+		if !regexp.MustCompile(`(?s)real skew.*Slot skew.*The real servers`).MatchString(unfolded) {
+			t.Errorf("the real servers do not lead:\n%s", markdown)
+		}
 	}
+	expectOnScreen(t, append([]string{"keys"}, urls...), "^The keys are on 2 servers", "The real servers")
 	if r := keysReport(t, "", urls[0]+"/0", urls[0]+"/1"); r.Actual != nil {
 		t.Errorf("two databases pass for servers: %+v", r.Actual)
 	}

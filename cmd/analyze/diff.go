@@ -94,7 +94,7 @@ func newDiff(p *program) *cobra.Command {
 	f.IntVar(&o.compare.Top, "top", 10, "number of key patterns in each table; half as many keys are listed")
 	o.memory.add(f)
 	o.gates.Register(f, "full > 30d")
-	o.output.add(cmd, "patterns", "trend", "nodes", "keys", "gates")
+	o.output.add(cmd, "patterns", "trend", "nodes", "keys", "gates", "databases")
 	addDetails(f)
 	o.reading.add(f)
 	return cmd

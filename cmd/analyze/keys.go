@@ -127,7 +127,8 @@ The report has the slot skew, the largest key patterns (* stands for an id),
 suggested improvements, and a bar for each node. --prefix shop:cart: shows the
 patterns below a prefix, --format html draws all slots and the patterns, and
 --details adds the hottest slots, hash tags, types and times to live. A terminal
-gets a summary, unless --details, --format or --top is given.
+gets a summary, unless --details, --format or --top is given. If several
+databases hold keys, the report names the largest patterns of each.
 
 It compares the fullest node with the mean, and shows next to it ("by chance")
 the band in which random hashing stays 95 % of the time. For that band, nodes
@@ -218,7 +219,7 @@ func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
 	cli.SetChoices(flags, "by", "keys", "bytes", "ops")
 	flags.StringVar(&o.prefix, "prefix", "", "show the key patterns below this prefix, such as shop:cart: or 'user:*:'")
 	flags.BoolVar(&o.details, "details", false, "show the whole report, with slots, nodes, hash tags, types and TTLs")
-	o.output.add(cmd, "table", "skew", "nodes", "causes", "spread", "slots", "tags", "types", "ttls", "memory", "commands", "threads", "thread-skew", "actual")
+	o.output.add(cmd, "table", "skew", "nodes", "causes", "spread", "slots", "tags", "types", "ttls", "memory", "commands", "threads", "thread-skew", "actual", "databases")
 	o.dragonfly.add(flags)
 	o.reading.add(flags)
 	addSince(flags, &o.since)
@@ -365,7 +366,8 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		Guessed:    o.reading.slotsGuessed,
 		MoreNodes:  o.nodes[1:],
 		WhatIf:     o.dragonfly.words(),
-		Narrowed:   o.reading.filters.text() != "",
+		Narrowed:   slices.ContainsFunc(inputs, keyset.NamesDB),
+		Brief:      p.summarises(o.output),
 		Arguments:  lists.Map(inputs, keyset.Redacted),
 		Selection:  flagWords(o.reading.live.flags, append([]string{"db", "input"}, filterNames...)),
 		Layout:     flagWords(o.reading.live.flags, []string{"nodes", "topology"}),

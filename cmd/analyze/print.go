@@ -118,11 +118,16 @@ func wantsWhole(f *pflag.FlagSet) bool {
 // terminal at most brief for every 24 lines. The files of --out share that table, and need all.
 func (p *program) listed(o outputFlags, top, brief int) int {
 	const usualHeight = 24
-	height := human.ScreenOf(p.stdout).Height
-	if height == 0 || p.whole || o.folder != "" {
+	if !p.summarises(o) {
 		return top
 	}
+	height := human.ScreenOf(p.stdout).Height
 	return min(top, brief*max(height, usualHeight)/usualHeight)
+}
+
+// summarises reports whether a report is shortened to fit the screen.
+func (p *program) summarises(o outputFlags) bool {
+	return human.ScreenOf(p.stdout).Height > 0 && !p.whole && o.folder == ""
 }
 
 // complete adds what the program has read to a report, and returns it in all formats.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -37,6 +38,8 @@ keys, except slot statistics.
   --by ttl       time to live, the longest first; keys that never expire are
                  left out
   --by idle      time since the last use; RDB files have it under an LRU policy
+
+A ranking by bytes or elements ends with the largest key of each type.
 
 For RDB files, append-only files and CSV, the ranking covers every key. It is as
 exact as the sizes; for RDB files, these come from a model of the server's
@@ -75,7 +78,7 @@ func newTop(p *program) *cobra.Command {
 	cli.SetChoices(flags, "by", "bytes", "ops", "elements", "ttl", "idle")
 	flags.IntVar(&o.top, "top", 20, "number of keys to list; a low terminal gets fewer by default")
 	o.reading.addMonitor(flags)
-	o.output.add(cmd)
+	o.output.add(cmd, "types")
 	addDetails(flags)
 	o.given = flags.Changed
 	return cmd
@@ -98,7 +101,8 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	if err != nil {
 		return err
 	}
-	o.top = p.listed(o.output, o.top, 15)
+	screenRows := p.listed(o.output, math.MaxInt, 15)
+	o.top = min(o.top, screenRows)
 	o.reading.ranked = o.top
 	o.reading.byLength = true
 	o.reading.lengths = o.by == "elements"
@@ -119,5 +123,6 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	if failure != nil {
 		return errors.Join(err, failure)
 	}
+	ranked.Fit(screenRows)
 	return errors.Join(err, p.print(o.output, ranked))
 }

@@ -9,7 +9,6 @@ package diff
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -64,7 +63,8 @@ type Report struct {
 	Keys       []Key         `json:"keys"`
 	Slots      []SlotGrowth  `json:"slots,omitempty"`
 	Nodes      []Node        `json:"nodes,omitempty"`
-	Trend      *Trend        `json:"trend,omitempty"` // nil without sizes or the time between the keysets
+	Databases  []Database    `json:"databases,omitempty"` // if several hold keys; the largest gain first
+	Trend      *Trend        `json:"trend,omitempty"`     // nil without sizes or the time between the keysets
 	Outside    *Outside      `json:"outside_keys,omitempty"`
 	Overstated *Overstated   `json:"by_used_memory,omitempty"`
 	Forecast   *Forecast     `json:"forecast,omitempty"`
@@ -153,6 +153,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 	}
 	r.chooseUnit(a, b)
 	r.setTime(o.Interval)
+	databases := pairDatabases(older, newer)
 	var pairs []prefixtree.Pair
 	named := older.hasNames() && newer.hasNames()
 	if named {
@@ -164,6 +165,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 		r.addKinds(pairs, a, b)
 	}
 	refuted := r.hearWitness(pairs, a, b)
+	r.addDatabases(databases, a, b)
 	if named && r.byBytes {
 		r.Keys = append(r.Keys, grownKeys(older, newer, r.leastKeyGrowth(a, b))...)
 	}
@@ -236,6 +238,7 @@ func (r *Report) limitToCommonSlots(a, b *keyset.Summary, owners *slot.Topology)
 	r.Unplaced, r.LeftOut = r.Growth, 0
 	r.doubtedGrowth = 0
 	r.leastGrowth = 0
+	r.Databases = nil
 	r.Kinds, r.Keys, r.Slots = []Kind{}, []Key{}, nil
 	r.Trend, r.Outside, r.Overstated = nil, nil, nil
 }
@@ -257,40 +260,14 @@ func (r *Report) setTime(given time.Duration) {
 	}
 }
 
-// deviations is the width of an error in standard deviations, as for the kinds.
-const deviations = 4
-
 // addKinds adds the kinds that have changed, and the growth of all keys.
 func (r *Report) addKinds(pairs []prefixtree.Pair, a, b *keyset.Summary) {
-	r.Kinds = []Kind{}
-	placed, variance := 0.0, 0.0
-	for i := range pairs {
-		if k, changed := r.kind(&pairs[i]); changed {
-			r.Kinds = append(r.Kinds, k)
-			placed += k.Growth
-			variance += k.Error * k.Error
-		}
-	}
-	sortKinds(r.Kinds)
-	whole, margin := float64(b.Keys)-float64(a.Keys), 0.0
-	if r.byBytes {
-		whole = float64(b.Bytes) - float64(a.Bytes)
-		margin = deviations * math.Sqrt(a.BytesVariance+b.BytesVariance)
-	}
-	r.Growth = whole
-	r.Error = margin
-	switch {
-	case r.isTolerant() && len(pairs) == 0:
-		byKeys, bySize := r.split(a.Keys, b.Keys, a.Bytes, b.Bytes)
-		if r.Growth = byKeys + bySize; math.Abs(r.Growth) <= margin {
-			r.Growth = 0
-		}
-	case r.isTolerant(), math.Abs(whole-placed) <= margin:
-		r.Growth = placed
-		r.Error = min(margin, math.Sqrt(variance))
-	}
-	r.Unplaced = r.Growth - placed
-	r.LeftOut = whole - r.Growth
+	c := r.changeOf(pairs, totals{a.Keys, b.Keys, a.Bytes, b.Bytes, bytesMargin(a, b)})
+	r.Kinds = c.kinds
+	r.Growth = c.growth
+	r.Error = c.margin
+	r.Unplaced = c.growth - c.placed
+	r.LeftOut = c.whole - c.growth
 }
 
 // roughKeyGrowth is the factor from which a key has grown if its sizes are only roughly comparable.

@@ -42,6 +42,9 @@ func (r *Report) headline() []human.Line {
 		if r.Outside != nil {
 			text, tone = "The keys have not changed"+within, human.Plain
 		}
+		if len(r.changedDatabases()) > 0 {
+			text, tone = "The total is unchanged"+within, human.Plain
+		}
 		if r.LeftOut != 0 {
 			text += ", as far as the readings can tell"
 		}
@@ -88,12 +91,9 @@ func (r *Report) describeUnusedSizes() []human.Line {
 // describeLeader returns a clause on the kind that has changed the most in the
 // direction of the whole.
 func (r *Report) describeLeader() string {
-	if len(r.Kinds) == 0 {
+	k := leaderOf(r.Kinds, r.Growth)
+	if k == nil {
 		return ""
-	}
-	k := &r.Kinds[0]
-	if r.Growth < 0 {
-		k = &r.Kinds[len(r.Kinds)-1]
 	}
 	name := report.Shorten(k.Name)
 	text := fmt.Sprintf("; %s alone has %s", name, r.signed(k.Growth))

@@ -24,12 +24,13 @@ func (r *Report) Document() *human.Document {
 		shrank.Role = human.Detail
 	}
 	return &human.Document{Title: "Keyspace growth", Sections: []human.Section{
-		{Lead: slices.Concat(r.lead(), r.describeUnusedSizes(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
+		{Lead: slices.Concat(r.lead(), r.describeDatabases(), r.describeUnusedSizes(), r.describeOutside(), r.forecastLines()), Table: r.trendTable()},
 		gate.Section(r.Gates),
 		{Pictures: r.pictures()},
 		r.summary(),
 		grew,
 		shrank,
+		report.Detail(r.databasesSection()),
 		report.Detail(r.nodesSection()),
 		report.Detail(r.keysSection()),
 		report.Detail(r.inputsSection()),

@@ -82,7 +82,13 @@ func (a *Actual) String() string {
 	return fmt.Sprintf("The files are of %s, with a real slot skew of %s.", human.Counted(len(a.Nodes), "node"), skews)
 }
 
-// actualLead returns the sentence that follows the skew of the assumed nodes.
+// serversLead reports whether the skew of standalone servers is the answer, and precedes that of
+// the assumed nodes. Requests are not counted by server.
+func (r *Report) serversLead() bool {
+	return r.Actual != nil && r.Actual.Standalone && r.focus != keyset.Ops
+}
+
+// actualLead returns the sentence on the real skew, in a report on assumed nodes.
 func (r *Report) actualLead() []human.Line {
 	if r.Actual == nil {
 		return nil
@@ -93,7 +99,10 @@ func (r *Report) actualLead() []human.Line {
 // actualSection lists the real nodes or servers, the fullest first.
 func (r *Report) actualSection() human.Section {
 	a := r.Actual
-	if a == nil || len(a.Nodes) < 2 {
+	if !r.Assumed {
+		a = &Actual{Skew: r.Skew, Nodes: r.Nodes}
+	}
+	if a == nil {
 		return human.Section{}
 	}
 	noun := "node"
@@ -105,6 +114,7 @@ func (r *Report) actualSection() human.Section {
 	total := lists.SumOf(a.Nodes, load)
 	nodes := slices.Clone(a.Nodes)
 	slices.SortStableFunc(nodes, func(a, b nodeReport) int { return cmp.Compare(load(b), load(a)) })
+	hasSkew := r.covered == nil || len(nodes) > 1
 	known := r.Totals
 	known.HasOps = a.Skew.Ops != nil
 	t := human.NewTable(noun, "keys", "bytes", "ops", "of "+skew.by, "× mean").Names(0).Named("actual")
@@ -112,9 +122,16 @@ func (r *Report) actualSection() human.Section {
 		share := report.Share(load(n), total)
 		row := append([]human.Cell{human.Text("node", n.name())}, known.Loads(n.Keys, n.Bytes, n.Ops)...)
 		t.Put(append(row, human.Value("load_share", share, human.Percent),
-			human.Value("skew_ratio", share*float64(len(nodes)), human.Ratio).With("metric", skew.by))...)
+			report.If(hasSkew, human.Value("skew_ratio", share*float64(len(nodes)), human.Ratio)).With("metric", skew.by))...)
 	}
-	return human.Section{Role: human.Detail, Title: "The real " + noun + "s", Table: report.First(report.MaxNodeRows, t)}
+	s := human.Section{Role: human.Detail, Title: "The real " + noun + "s", Table: report.First(report.MaxNodeRows, t)}
+	switch {
+	case !r.Assumed || len(nodes) < 2: // people have the table of nodes
+		s.Only = human.InCSV
+	case r.serversLead() && !r.brief:
+		s.Role = human.Answer
+	}
+	return s
 }
 
 func loadsBySlot(s *keyset.Summary) (bySlot [3][]uint64) {

@@ -88,7 +88,8 @@ func (r *Report) barsSection() human.Section {
 		c.Title = fmt.Sprintf("Balance of %d assumed nodes (--nodes, --topology)", len(r.Nodes))
 	}
 	s := human.Section{Only: human.OnTerminal, Title: c.Title, Charts: []human.Chart{c}}
-	if len(r.ByNodes) > 0 || (r.supposed && r.focus == keyset.Bytes && !r.focusOnly) { // the question is another: sizes, or what fills one server
+	// The question may be another: sizes, what fills one server, or the skew of real servers.
+	if len(r.ByNodes) > 0 || (r.supposed && r.focus == keyset.Bytes && !r.focusOnly) || (r.serversLead() && !r.nodesGiven) {
 		s.Role = human.Detail
 	}
 	return s

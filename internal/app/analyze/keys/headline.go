@@ -93,7 +93,13 @@ func (r *Report) tagsLead() []human.Line {
 	shares := lists.Map(r.largeTags, func(tag contributor) string {
 		return report.Shorten(tag.Name) + " " + human.Percent(report.Share(tag.Load, r.focus.Of(r.Keys, r.Bytes, r.Ops)))
 	})
-	return human.Say(fmt.Sprintf("Large hash tags: %s of the %s.", human.Enumerate(shares, "and"), r.counted(r.focus)))
+	whole := " of the " + r.counted(r.focus)
+	if r.narrowed && r.focus == keyset.Keys {
+		whole = ofSelectedKeys
+	} else if r.narrowed {
+		whole += ofSelectedKeys
+	}
+	return human.Say("Large hash tags: " + human.Enumerate(shares, "and") + whole + ".")
 }
 
 // tableSection returns the bars of the nodes as csv-table, with every node of every size.

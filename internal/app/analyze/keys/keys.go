@@ -74,19 +74,23 @@ type Report struct {
 	Streams  []keyset.Stream  `json:"streams,omitempty"`  // the largest streams
 	Advice   []advice         `json:"advice,omitempty"`   // recommended changes
 
-	focus     keyset.Measure // what the user asks about
-	focusOnly bool           // the user has named the focus, and gets no advice on other measures
-	supposed  bool           // the inputs are dumps, and the user has not said that there are nodes
-	narrowed  bool           // only some keys were read
-	monitor   time.Duration  // as asked for
-	monitored time.Duration  // less, if MONITOR ended early
-	arguments []string
-	selection []string
-	layout    []string
-	access    []string
-	whatIf    []string
-	details   bool // show everything
-	kindRows  int  // the largest number of kinds in the table
+	Databases []databaseReport `json:"databases,omitempty"` // if several hold keys; the largest first
+
+	focus      keyset.Measure // what the user asks about
+	focusOnly  bool           // the user has named the focus, and gets no advice on other measures
+	supposed   bool           // the inputs are dumps, and the user has not said that there are nodes
+	nodesGiven bool           // as in Options
+	narrowed   bool           // only some keys were read
+	monitor    time.Duration  // as asked for
+	monitored  time.Duration  // less, if MONITOR ended early
+	arguments  []string
+	selection  []string
+	layout     []string
+	access     []string
+	whatIf     []string
+	details    bool // show everything
+	brief      bool // as in Options
+	kindRows   int  // the largest number of kinds in the table
 
 	picksSlots bool           // by --slot or --node
 	covered    keyset.Covered // by the focus
@@ -205,13 +209,14 @@ type Options struct {
 	Actual     *slot.Topology // the real one; nil if unknown
 	Guessed    bool           // the empty slots of the real one were given to their neighbours
 	MoreNodes  []int          // further numbers of nodes, to compare with the assumed Owners
-	Narrowed   bool           // a filter or a database selects the keys
+	Narrowed   bool           // a URL selects a database; the summary knows of filters
 	Arguments  []string       // the inputs as the user named them, without passwords
 	Access     []string       // the flags for connecting to running servers, which suggested commands repeat
 	WhatIf     []string       // the flags that suppose threads, which the command for the details repeats
 	Selection  []string       // the flags that choose keys, which suggested reports repeat
 	Layout     []string       // --nodes or --topology with its value, if one was given
 	Monitor    time.Duration  // how long the commands of running servers were read
+	Brief      bool           // the report is a summary for a terminal
 	Details    bool           // also show slots, nodes, hash tags, types and times to live
 }
 
@@ -249,8 +254,10 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 		focus:        o.kindsBy(s),
 		focusOnly:    o.ByGiven,
 		supposed:     !o.NodesGiven && areDumps(s.Inputs),
+		nodesGiven:   o.NodesGiven,
 		picksSlots:   s.Recipe().PicksSlots,
-		narrowed:     o.Narrowed,
+		narrowed:     o.Narrowed || s.Recipe().Flags != "",
+		brief:        o.Brief,
 		monitor:      o.Monitor,
 		monitored:    s.Monitored.Round(time.Millisecond),
 		arguments:    o.Arguments,
@@ -278,6 +285,7 @@ func New(s *keyset.Summary, o *Options, mined []*template.Template, found *patte
 	r.addRankings(s, bySlot, o)
 	r.charts = r.slotCharts(s, r.owners, bySlot)
 	r.largeTags = largeTags(s, r.focus)
+	r.addDatabases(s, found)
 	r.Prefixes = patterns.NewReport(found, r.focus, s)
 	if r.Prefixes.Count == 0 && r.Prefixes.Prefix == "" {
 		r.Prefixes = nil // slot statistics, and parts without names

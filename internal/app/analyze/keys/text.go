@@ -33,16 +33,23 @@ func (r *Report) Document() *human.Document {
 	}
 	belowPrefix := r.Prefixes != nil && r.Prefixes.Prefix != "" && !r.details
 	add(human.Section{Lead: r.lead()}, r.PatternSummary(r.Patterns), r.tableSection())
+	actual := r.actualSection()
+	if r.serversLead() {
+		add(actual)
+		actual = human.Section{}
+	}
 	balance := r.balanceSection()
 	if len(r.ByNodes) > 0 { // it is the answer
 		add(balance)
 		balance = human.Section{}
 	}
-	if !belowPrefix {
+	var later []human.Section
+	if r.serversLead() && !r.nodesGiven { // they show assumed nodes
+		later = append(later, r.picturesSection())
+	} else if !belowPrefix {
 		add(r.picturesSection())
 	}
 	add(treemap)
-	var later []human.Section
 	addIf := func(matters bool, s human.Section) {
 		if matters {
 			add(s)
@@ -58,17 +65,20 @@ func (r *Report) Document() *human.Document {
 		addIf(matters, r.threadsSection())
 	}
 	if r.Prefixes != nil {
-		add(r.Prefixes.Section(r.kindRows))
+		kinds := r.Prefixes.Section(r.kindRows)
+		kinds.Title += r.ofSelection()
+		add(kinds)
 		if belowPrefix {
 			add(outline)
 			return doc
 		}
 	}
+	add(r.databasesSection())
 	for i := range doc.Sections { // Markdown folds what follows, except for the nodes
 		doc.Sections[i].Role = cmp.Or(doc.Sections[i].Role, human.Answer)
 	}
 	add(r.adviceSections()...)
-	add(r.actualSection(), r.barsSection(), balance)
+	add(actual, r.barsSection(), balance)
 	add(later...)
 	add(report.Detail(human.Section{Title: "Inputs", Notes: human.Say(r.describeInputs()...)}))
 	for _, s := range r.detailSections() {
@@ -86,7 +96,9 @@ func (r *Report) Document() *human.Document {
 
 func (r *Report) detailSections() []human.Section {
 	nodes := r.nodesSection()
-	nodes.Role = human.Answer // Markdown does not fold the figures behind the slot skew
+	if !r.serversLead() || r.nodesGiven {
+		nodes.Role = human.Answer // Markdown does not fold the figures behind the slot skew
+	}
 	all := append([]human.Section{nodes}, r.attributionSections()...)
 	all = append(all, r.slotsSection(), r.hottestSection())
 	return append(append(all, r.valueSections()...), r.tagsSection())
@@ -98,7 +110,11 @@ const notableExpiredShare = 0.01
 // lead returns the report's opening lines: the slot skew, the count and size of all
 // keys, of those that never expire and of idle ones, and the servers' own figure.
 func (r *Report) lead() []human.Line {
-	lines := slices.Concat(r.skewLead(), r.actualLead(), busiestNode(r.Efforts), human.Say(r.describeAll()), r.tagsLead())
+	skews := slices.Concat(r.skewLead(), r.actualLead())
+	if r.serversLead() {
+		skews = slices.Concat(r.actualLead(), r.skewLead())
+	}
+	lines := slices.Concat(skews, busiestNode(r.Efforts), human.Say(r.describeAll()), r.tagsLead())
 	if r.HasOps && r.LoggedRequests == 0 && !r.OpsAreMicros {
 		lines = append(lines, human.Say("They get "+human.Counted(r.Ops, "operation")+".")...)
 	}
@@ -148,6 +164,8 @@ func (r *Report) describeAll() string {
 	}
 	if r.supposed {
 		text += " in " + human.Counted(len(r.Inputs), "file")
+	} else if r.serversLead() {
+		text += " on " + human.Counted(len(r.Actual.Nodes), "server")
 	} else if r.UnknownNodes > 0 {
 		text += " in the input"
 	} else if r.Assumed && len(r.Nodes)+len(r.ByNodes) > 1 {
@@ -164,13 +182,26 @@ func (r *Report) describeAll() string {
 	return text + "."
 }
 
+// ofSelectedKeys follows a share if only some keys were read.
+const ofSelectedKeys = " of the selected keys"
+
+// ofSelection returns the end of a title above shares, or "" if all keys were read.
+func (r *Report) ofSelection() string {
+	if !r.narrowed {
+		return ""
+	}
+	return " (shares" + ofSelectedKeys + ")"
+}
+
 // describeTotal returns a sentence on some keys. Guesses may make their sums wrong
 // by doubt.
 func (r *Report) describeTotal(what string, t, doubt keyset.Total) string {
 	text := fmt.Sprintf("%s %s", human.Counted(t.Keys, "key"), what)
 	if r.HasBytes {
 		text += fmt.Sprintf(": %s, %s of the memory", human.Bytes(t.Bytes), human.Percent(report.Share(t.Bytes, r.Bytes)))
-		if r.usedMemory() != nil { // the next line speaks of the server's memory
+		if r.narrowed {
+			text += ofSelectedKeys
+		} else if r.usedMemory() != nil { // the next line speaks of the server's memory
 			text += " of all keys"
 		}
 	}
@@ -183,7 +214,7 @@ func (r *Report) describeTotal(what string, t, doubt keyset.Total) string {
 // adviceSections returns the findings. On a terminal each is a section, so that a short screen
 // leaves out the least important ones, instead of scrolling the slot skew away.
 func (r *Report) adviceSections() []human.Section {
-	const title = "Findings"
+	title := "Findings" + r.ofSelection()
 	items := lists.Map(r.Advice, func(a advice) human.Line { return human.Item(a.Text) })
 	sections := []human.Section{{Only: human.OffTerminal, Title: title, Lead: items}}
 	for i, a := range r.Advice {

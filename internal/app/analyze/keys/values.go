@@ -192,7 +192,10 @@ func (r *Report) valueSections() []human.Section {
 	for _, t := range r.Values.TTLs {
 		ttls.Put(append([]human.Cell{human.Text("ttl", t.TTL)}, r.shareCells(t.Total)...)...)
 	}
-	return []human.Section{{Title: "Types and encodings", Table: types.WithoutEmpty()}, {Title: "Time to live", Table: ttls.WithoutEmpty()}}
+	return []human.Section{
+		{Title: "Types and encodings" + r.ofSelection(), Table: types.WithoutEmpty()},
+		{Title: "Time to live" + r.ofSelection(), Table: ttls.WithoutEmpty()},
+	}
 }
 
 // shareCells returns some keys and their bytes, each with its share of all.

@@ -71,7 +71,7 @@ func (k *Counter) AddToPart(f *partfile.File) (err error) {
 	if err = partfile.Decode(f.Templates, &fields); err != nil {
 		return err
 	}
-	if fields[sectionField], err = partfile.Encode(k.open().Tree().Section()); err != nil {
+	if fields[sectionField], err = partfile.Encode(k.open().Section()); err != nil {
 		return err
 	}
 	f.Templates, err = partfile.Encode(fields)

@@ -65,8 +65,12 @@ type Node struct {
 
 // NewReport ranks the kinds by a measure.
 func NewReport(k *Counter, by keyset.Measure, s *keyset.Summary) *Report {
-	tree := k.open().Tree()
-	r := &Report{By: by.String(), Prefix: report.Printable(k.plainPrefix()), tree: tree, by: by, all: by.Of(s.Keys, s.Bytes, s.KeyOps())}
+	return newReport(k.open().Tree(), k.plainPrefix(), by, by.Of(s.Keys, s.Bytes, s.KeyOps()))
+}
+
+// newReport ranks the kinds of a tree, with their shares of all.
+func newReport(tree *prefixtree.Tree, prefix string, by keyset.Measure, all uint64) *Report {
+	r := &Report{By: by.String(), Prefix: report.Printable(prefix), tree: tree, by: by, all: all}
 	r.Tree = r.nodes(tree.Rows)
 	r.Count = len(r.Kinds)
 	slices.SortStableFunc(r.Kinds, heavierFirst)
@@ -224,7 +228,7 @@ func AddRows(s *report.Sheet, tree []*Node) {
 			"value":        report.Float(n.Share),
 			"never_expire": report.Uint(n.Forever),
 		}
-		if e := n.relativeError(); e > 0 {
+		if e := n.RelativeError(); e > 0 {
 			cells["error"] = report.Float(e)
 		}
 		s.Add(cells)
@@ -242,7 +246,7 @@ func Leaves(tree []*Node, parent string) (leaves []report.Pattern) {
 		}
 		leaf := report.Pattern{
 			Pattern: n.Name, Type: n.Type, Keys: n.Keys, Bytes: n.Bytes, Ops: n.Ops,
-			Forever: report.Known(n.Forever, n.Total.Dated > 0), Margin: new(n.relativeError()),
+			Forever: report.Known(n.Forever, n.Total.Dated > 0), Margin: new(n.RelativeError()),
 		}
 		if n.IsOthers() && parent != "" {
 			leaf.Pattern += " of " + parent

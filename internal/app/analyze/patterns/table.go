@@ -141,13 +141,14 @@ func (n *Node) Idle() string {
 // ErrorText returns by what part of themselves the figures may be wrong, rounded
 // up. It returns "" if they are exact.
 func (n *Node) ErrorText() string {
-	e := n.relativeError()
+	e := n.RelativeError()
 	if e == 0 {
 		return ""
 	}
 	return human.Percent(math.Ceil(e*1000) / 1000)
 }
 
-func (n *Node) relativeError() float64 {
+// RelativeError returns by what part of themselves the figures may be wrong.
+func (n *Node) RelativeError() float64 {
 	return max(n.KeysError/float64(max(n.Keys, 1)), n.BytesError/float64(max(n.Bytes, 1)), n.OpsError/float64(max(n.Ops, 1)))
 }

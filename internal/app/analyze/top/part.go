@@ -25,6 +25,9 @@ type topSection struct {
 	Estimated uint64                           `json:"estimated_keys,omitempty"` // keys of running servers about which something was guessed
 	AllSized  bool                             `json:"all_sized,omitempty"`      // their sizes and uses were read all the same
 	By        map[string]partfile.List[topRow] `json:"by"`
+	// ByType has the heaviest key of each type, by each measure of size. Parts of earlier releases lack it.
+	ByType       map[string]partfile.List[topRow] `json:"by_type,omitzero"`
+	GuessedTypes uint64                           `json:"guessed_types,omitempty"`
 }
 
 // topRow is a key of a topSection. Fields that the input lacks are omitted.
@@ -113,15 +116,30 @@ func (r *Rankers) VisitPart(f *partfile.File) error {
 	if r.by.NeedsEveryKey() || !section.AllSized {
 		own.estimated = section.Estimated
 	}
+	if err := r.addRows(rows, own.insert); err != nil {
+		return err
+	}
+	own.types.missing = section.ByType == nil
+	if r.by.isSize() {
+		own.types.guessed = section.GuessedTypes
+	}
+	if err := r.addRows(section.ByType[r.by.name], func(k rankedKey) { own.types.of(k.Kind).insert(k) }); err != nil {
+		return err
+	}
+	r.list = append(r.list, own)
+	return nil
+}
+
+// addRows checks and weighs the keys of a part, and passes them to insert.
+func (r *Rankers) addRows(rows []topRow, insert func(rankedKey)) error {
 	for i := range rows {
 		k := rows[i].ranked()
 		if int(k.slot) >= int(slot.DefaultCount) || !r.by.has(&k.Key) {
 			return partfile.Damaged(errors.New("a ranked key lacks the value that it is ranked by"))
 		}
 		k.weight = r.by.weight(&k.Key)
-		own.insert(k)
+		insert(k)
 	}
-	r.list = append(r.list, own)
 	return nil
 }
 
@@ -135,7 +153,8 @@ func ForPart() (all []*Rankers) {
 
 // Section returns the section of a part that lists the keys of rankers.
 func Section(rankers []*Rankers) (json.RawMessage, error) {
-	top := topSection{AllSized: true, By: map[string]partfile.List[topRow]{}}
+	top := topSection{AllSized: true, By: map[string]partfile.List[topRow]{}, ByType: map[string]partfile.List[topRow]{}}
+	missing := false
 	for _, r := range rankers {
 		all := r.joined(&keyset.Logged{}) // no logged keys, since the sums already contain them
 		top.AllSized = top.AllSized && (r.by.NeedsEveryKey() || all.estimated == 0)
@@ -143,6 +162,14 @@ func Section(rankers []*Rankers) (json.RawMessage, error) {
 		for _, k := range all.sorted() {
 			top.By[r.by.name] = append(top.By[r.by.name], newTopRow(&k))
 		}
+		missing = missing || all.types.missing
+		top.GuessedTypes = max(top.GuessedTypes, all.types.guessed)
+		for _, k := range all.types.sorted() {
+			top.ByType[r.by.name] = append(top.ByType[r.by.name], newTopRow(&k))
+		}
+	}
+	if missing {
+		top.ByType = nil
 	}
 	return partfile.Encode(top)
 }

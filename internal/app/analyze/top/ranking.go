@@ -73,14 +73,20 @@ func NewRankers(by *Measure, top int) *Rankers { return &Rankers{by: by, top: to
 func (r *Rankers) Visit() func(*keyset.Key) {
 	own := newLeaders(r.top)
 	r.list = append(r.list, own)
+	byType := r.by.isSize()
 	return func(k *keyset.Key) {
 		switch {
 		case k.Estimated && r.by.NeedsEveryKey():
 			own.estimated++
-		case k.Estimated: // nothing is guessed about the largest and the hottest keys
 		case k.Logged: // the summary already counts logged operations
 		case r.by.has(k):
-			own.add(k, r.by.weight(k))
+			weight := r.by.weight(k)
+			// Nothing is guessed about the largest and the hottest keys.
+			outranked := !k.Estimated && !own.add(k, weight)
+			byOwnType := outranked && own.list[0].Kind == k.Kind
+			if byType && !byOwnType {
+				own.types.add(k, r.by, weight)
+			}
 		}
 	}
 }
@@ -120,6 +126,7 @@ type leaders struct {
 	held map[rankedName]bool
 
 	estimated uint64 // the number of keys that were left out because their weights are guesses
+	types     typeLeaders
 }
 
 // rankedName identifies a key.
@@ -160,15 +167,16 @@ func (r *leaders) Swap(i, j int)      { r.list[i], r.list[j] = r.list[j], r.list
 func (r *leaders) Push(k any)         { r.list = append(r.list, k.(rankedKey)) }
 func (r *leaders) Pop() any           { panic("top: unexpected call to Pop") }
 
-// add adds a key, if its weight is large enough.
-func (r *leaders) add(k *keyset.Key, weight uint64) {
+// add adds a key, if its weight is large enough. It returns false if all ranked keys outrank it.
+func (r *leaders) add(k *keyset.Key, weight uint64) bool {
 	if len(r.list) == r.most && (weight < r.list[0].weight || weight == r.list[0].weight && string(k.Text) > r.list[0].text) {
-		return
+		return false
 	}
 	text := k.Text[:min(len(k.Text), maxRankedBytes)]
 	ranked := rankedKey{rankedName{k.DB, string(text)}, weight, slot.Of(k.Text), len(text) < len(k.Text), *k}
 	ranked.Text = nil
 	r.insert(ranked)
+	return true
 }
 
 func (r *leaders) insert(k rankedKey) {
@@ -195,6 +203,7 @@ func (r *leaders) insert(k rankedKey) {
 // join adds the keys of another ranking.
 func (r *leaders) join(o *leaders) {
 	r.estimated += o.estimated
+	r.types.join(&o.types)
 	for _, k := range o.list {
 		r.insert(k)
 	}

@@ -35,10 +35,13 @@ type Report struct {
 	LongKeys     uint64   `json:"operations_on_long_keys,omitempty"`
 	Modelled     bool     `json:"bytes_estimated,omitempty"` // the bytes come from a model of the server that wrote the dump
 	Top          []Key    `json:"top"`
+	// ByType has the largest key of each type, if the ranking is by bytes or elements. It leaves out
+	// GuessedTypes keys of running servers, none of which is larger than that of its presumed type.
+	ByType       []Key  `json:"largest_by_type,omitempty"`
+	GuessedTypes uint64 `json:"guessed_types,omitempty"`
 
 	Servers []footprint.Server `json:"servers,omitempty"` // the memory of running servers
 	Streams []keyset.Stream    `json:"streams,omitempty"` // what the largest streams hold
-
 }
 
 // Key is a ranked key. Its name is quoted in redis-cli's style if it is not
@@ -105,6 +108,10 @@ func newTopReport(by string, s *keyset.Summary, all *leaders, t *slot.Topology) 
 	for _, k := range all.sorted() {
 		r.Top = append(r.Top, newTopKey(&k, t))
 	}
+	r.GuessedTypes = all.types.guessed
+	for _, k := range all.types.sorted() {
+		r.ByType = append(r.ByType, newTopKey(&k, t))
+	}
 	return r
 }
 
@@ -116,6 +123,7 @@ func newTopKey(k *rankedKey, t *slot.Topology) Key {
 	r := dump.NewRow(&key, t)
 	r.Key = report.Printable(k.text)
 	r.KeyBytes = nil
+	r.TextBytes = nil // parts lack it, and give the same report as their inputs
 	r.Slot = int(k.slot)
 	r.Node = dump.OwnerOf(t, k.slot)
 	if k.Encoding == rdb.EncodingUnknown {
@@ -149,7 +157,7 @@ func (r *Report) answer() string {
 	case len(r.Top) == 0:
 		return report.NoKeys
 	case r.Exact && r.OpsError == 0:
-		return "The ranking is exact: it covers " + allKeys(r.Keys) + "."
+		return "The ranking is exact: it covers " + r.allKeys() + "."
 	}
 	return "The ranking is an estimate."
 }
@@ -169,12 +177,33 @@ func (k *Key) data() human.Cell {
 // lastFirst returns a list with its last element moved to the front.
 func lastFirst[T any](list []T) []T { return slices.Concat(list[len(list)-1:], list[:len(list)-1]) }
 
-func allKeys(n uint64) string {
-	if n == 1 {
-		return "the only key"
+func (r *Report) allKeys() string {
+	noun := "key"
+	if r.Source.Filter != "" {
+		noun = "selected key"
 	}
-	return "all " + human.Counted(n, "key")
+	if r.Keys == 1 {
+		return "the only " + noun
+	}
+	return "all " + human.Counted(r.Keys, noun)
 }
+
+// shownDB returns the key's database, or "" for the default one.
+func (k *Key) shownDB() string {
+	if k.DB == nil || *k.DB == 0 {
+		return ""
+	}
+	return strconv.Itoa(*k.DB)
+}
+
+func (k *Key) shownName() string {
+	if k.Cut {
+		return k.Key + "…"
+	}
+	return k.Key
+}
+
+func formatCount(n *uint64) string { return formatOptional(n, human.Count[uint64]) }
 
 // Document returns the ranking in a readable form.
 func (r *Report) Document() *human.Document {
@@ -184,20 +213,13 @@ func (r *Report) Document() *human.Document {
 	if len(r.Top) == 0 {
 		t.PutHidden(report.If(false, new(Key).data()))
 	}
-	count := func(n *uint64) string { return formatOptional(n, human.Count[uint64]) }
 	var notes []human.Line
 	for _, k := range r.Top {
-		db, idle, key := "", "", k.Key
-		if k.DB != nil && *k.DB != 0 {
-			db = strconv.Itoa(*k.DB)
-		}
+		idle, key := "", k.shownName()
 		if k.Idle != nil && (r.RankedBy == "idle" || *k.Idle >= report.MinShownIdleSeconds) {
 			idle = report.Idle(*k.Idle)
 		}
-		if k.Cut {
-			key += "…"
-		}
-		t.Add(count(k.Bytes), count(k.Ops), count(k.Elements), k.Type, formatOptional(k.TTL, formatTTL), idle, db,
+		t.Add(formatCount(k.Bytes), formatCount(k.Ops), formatCount(k.Elements), k.Type, formatOptional(k.TTL, formatTTL), idle, k.shownDB(),
 			strconv.Itoa(k.Slot), key)
 		t.PutHidden(k.data())
 		for i := range r.Streams {
@@ -212,6 +234,7 @@ func (r *Report) Document() *human.Document {
 		{Lead: human.Say(r.answer())},
 		{Only: human.OffPage, Title: doc.Title, Table: t.WithoutEmpty(), Notes: notes},
 		{Only: human.OnPage, Title: doc.Title, Table: onPage.WithoutEmpty(), Notes: notes},
+		r.typesSection(),
 	}
 	return doc
 }

@@ -1,0 +1,180 @@
+package main
+
+import (
+	"encoding/csv"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"slotbench/internal/redis/peer"
+)
+
+// rowsByColumn runs analyze, and returns the rows of its CSV.
+func rowsByColumn(t *testing.T, args ...string) (rows []map[string]string) {
+	t.Helper()
+	records, err := csv.NewReader(strings.NewReader(expect(t, args))).ReadAll()
+	if err != nil || len(records) == 0 {
+		t.Fatalf("%v: %d records, error %v", args, len(records), err)
+	}
+	for _, record := range records[1:] {
+		row := map[string]string{}
+		for i, name := range records[0] {
+			row[name] = record[i]
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// expectColumns compares some columns of all rows with a text such as "a 1; b 2".
+func expectColumns(t *testing.T, args []string, columns, want string) {
+	t.Helper()
+	var got []string
+	for _, row := range rowsByColumn(t, args...) {
+		var cells []string
+		for name := range strings.FieldsSeq(columns) {
+			cells = append(cells, row[name])
+		}
+		got = append(got, strings.Join(cells, " "))
+	}
+	if text := strings.Join(got, "; "); text != want {
+		t.Errorf("%v: got %q, want %q", args, text, want)
+	}
+}
+
+// startLogging starts a server with an append-only file.
+func startLogging(t *testing.T) liveServer {
+	return dialServer(t, peer.Start(t, "--appendonly", "yes", "--appendfsync", "always"))
+}
+
+// everySource returns the keys of such a server in each form that knows databases and types.
+// Only "live" and "aof" follow later changes.
+func (s liveServer) everySource(t *testing.T) map[string]string {
+	saved := s.save()
+	return map[string]string{
+		"live":  s.url,
+		"aof":   filepath.Join(filepath.Dir(saved), "appendonlydir"),
+		"rdb":   writeFile(t, "dump.rdb", readFile(t, saved)),
+		"csv":   writeFile(t, "keys.csv", expect(t, []string{"dump", saved})),
+		"jsonl": writeFile(t, "keys.jsonl", expect(t, []string{"dump", saved, "--format=jsonl"})),
+		"part":  writeFile(t, "keys.part", expect(t, []string{"keys", saved, "--partial"})),
+	}
+}
+
+// fillDB writes strings whose names end in the numbers 1 to keys.
+func (s liveServer) fillDB(db int, prefix string, keys, valueBytes int) {
+	s.lua(fmt.Sprintf("r('SELECT', %d) for i = 1, %d do r('SET', '%s' .. i, string.rep('x', %d)) end", db, keys, prefix, valueBytes))
+}
+
+func startDatabases(t *testing.T) liveServer {
+	s := startLogging(t)
+	s.fillDB(0, "user:", 200, 10)
+	s.fillDB(3, "user:", 20, 100)
+	s.fillDB(3, "cart:", 50, 2000)
+	s.fillDB(9, "job:", 10, 10)
+	return s
+}
+
+func TestKeysNamesThePatternsOfEachDatabase(t *testing.T) {
+	const columns, format = "database pattern keys", "--format=csv-databases"
+	s := startDatabases(t)
+	sources := s.everySource(t)
+	for _, input := range sources {
+		expectColumns(t, []string{"keys", input, format}, columns, "3 cart:* 50; 3 user:* 20; 0 user:* 200; 9 job:* 10")
+	}
+	whole, alone := keysReport(t, "", s.url), keysReport(t, "", s.url, "--db=3")
+	if db := whole.Databases[0]; db.Bytes != alone.Bytes || db.Patterns[0].Share != alone.Prefixes.Tree[0].Share || alone.Databases != nil {
+		t.Errorf("got %+v, but --db 3 finds %d bytes in %+v", db, alone.Bytes, alone.Patterns)
+	}
+	expectColumns(t, []string{"keys", s.url, format, "--match=user:*"}, columns, "0 user:* 200; 3 user:* 20")
+	unnamed := writeFile(t, "part", expect(t, []string{"keys", s.url, "--partial", "--no-names"}))
+	expectColumns(t, []string{"keys", unnamed, format}, columns, "3 others 70; 0 others 200; 9 others 10")
+	other := writeFile(t, "other.csv", "db,key,bytes\n9,job:11,60\n9,job:12,60\n")
+	other = writeFile(t, "part", expect(t, []string{"keys", other, "--partial"}))
+	expectColumns(t, []string{"keys", other, sources["part"], format}, columns, "3 cart:* 50; 3 user:* 20; 0 user:* 200; 9 job:* 12")
+	expect(t, []string{"keys", sources["rdb"], writeFile(t, "list", "a\nb\n")}, "!Databases")
+	expectOnScreen(t, []string{"keys", s.url}, `Databases: 3 \(\d+ kB, led by cart:\*\), 0 `)
+}
+
+func TestDiffNamesTheDatabaseThatGrew(t *testing.T) {
+	s := startDatabases(t)
+	old := s.everySource(t)
+	s.fillDB(9, "job:", 400, 10)
+	s.lua("r('SELECT', 3) for i = 1, 5 do r('DEL', 'user:' .. i) end")
+	now := s.everySource(t)
+	for name, input := range now {
+		before := old[name]
+		if before == input {
+			before = old["rdb"]
+		}
+		expectColumns(t, []string{"diff", before, input, "--format=csv-databases"}, "database keys_before keys_after pattern",
+			"9 10 400 job:*; 0 200 200 ; 3 70 65 user:*")
+	}
+	for _, row := range rowsByColumn(t, "diff", old["rdb"], now["rdb"], "--format=csv-databases") {
+		expectColumns(t, []string{"diff", old["rdb"], now["rdb"], "--db", row["database"], "--format=csv-summary"}, "growth_bytes", row["growth_bytes"])
+	}
+	expect(t, []string{"diff", now["rdb"], s.url}, "!Database", "!By database") // the ways of measuring differ
+	expect(t, []string{"diff", s.url + "/0", s.url + "/3"}, "!By database")
+	s.Text("SWAPDB", "3", "4")
+	expect(t, []string{"diff", now["rdb"], s.save()}, "The total is unchanged", "Database 4 grew the most: +")
+}
+
+func TestTopEndsWithTheLargestKeyOfEachType(t *testing.T) {
+	s := startDatabases(t)
+	s.fillDB(9, "blob:", 1, 9000)
+	s.lua("r('HSET', 'wide', 'f', string.rep('x', 900)) r('HSET', 'long', 'a', 1, 'b', 2, 'c', 3) r('SADD', 'ids', 1, 2)")
+	for _, input := range s.everySource(t) {
+		expectColumns(t, []string{"top", input, "--top=1", "--format=csv-types"}, "type database key", "string 9 blob:1; hash 0 wide; set 0 ids")
+	}
+	expectColumns(t, []string{"top", s.url, "--by=elements", "--format=csv-types"}, "key elements", "long 3; ids 2")
+	expectColumns(t, []string{"top", s.url, "--top=1", "--format=csv"}, "key", "blob:1")
+	expect(t, []string{"top", s.save(), "testdata/version1.part"}, "!each type")
+	expectOnScreen(t, []string{"top", s.url}, `Largest key of each type\n(.*\n){3} set .* ids`)
+}
+
+// The largest hash is too small for the ranking, and so like the others that a sample skips it.
+func TestASampledScanFindsTheLargestKeyOfEachType(t *testing.T) {
+	s := dialServer(t, peer.Start(t))
+	s.fillDB(0, "blob:", 5000, 600)
+	s.lua("for i = 10001, 26000 do r('HSET', 'user:' .. i, 'f', 'v') end r('HSET', 'user:20000', 'f', string.rep('x', 30))")
+	rows := rowsByColumn(t, "top", s.url, "--format=csv-types")
+	bytes := s.Text("MEMORY", "USAGE", "user:20000")
+	if len(rows) != 2 || rows[1]["key"] != "user:20000" || rows[1]["memory_bytes"] != bytes {
+		t.Errorf("got %v, want user:20000 with %s bytes", rows, bytes)
+	}
+}
+
+func TestDumpGivesTheLengthsOfStrings(t *testing.T) {
+	s := startLogging(t)
+	s.lua(`r('MSET', 'empty', '', 'int8', '-7', 'int32', '1234567', 'int64', '123456789012345', 'padded', '007', 'lzf', string.rep('ab', 5000))
+		r('APPEND', 'appended', 'abc') r('APPEND', 'appended', 'de') r('SETBIT', 'bits', 100, 1) r('HSET', 'hash', 'f', 'v')
+		r('INCRBY', 'rough:counter', 12345) r('PFADD', 'rough:log', 'a', 'b') r('INCRBY', 'rough:text', 100) r('APPEND', 'rough:text', 'x')`)
+	sources := s.everySource(t)
+	delete(sources, "part")
+	for name, input := range sources {
+		rows := rowsByColumn(t, "dump", input)
+		if len(rows) != 12 {
+			t.Errorf("%s: %d rows, want 12", name, len(rows))
+		}
+		for _, row := range rows {
+			want := ""
+			unknown := name == "live" || (name == "aof" && strings.HasPrefix(row["key"], "rough:"))
+			if row["type"] == "string" && !unknown {
+				want = s.Text("STRLEN", row["key"])
+			}
+			if got := row["len_largest_element"]; got != want {
+				t.Errorf("%s: %s has the length %q, want %q", name, row["key"], got, want)
+			}
+		}
+	}
+}
+
+func TestSharesAreOfTheSelectedKeys(t *testing.T) {
+	s := startDatabases(t)
+	part := writeFile(t, "part", expect(t, []string{"keys", s.url, "--partial", "--match=job:*"}))
+	for _, args := range [][]string{{s.url, "--match=job:*"}, {s.url + "/9"}, {part}} {
+		expect(t, append([]string{"keys"}, args...), "100 % of the memory of the selected keys.", "memory (shares of the selected keys)")
+	}
+	expect(t, []string{"keys", s.url}, "!selected")
+}

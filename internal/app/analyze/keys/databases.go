@@ -1,0 +1,129 @@
+package keys
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"slotbench/internal/app/analyze/patterns"
+	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
+	"slotbench/internal/text/human"
+)
+
+// databaseReport describes the keys of one database, on all servers.
+type databaseReport struct {
+	DB    int     `json:"db"`
+	Keys  uint64  `json:"keys"`
+	Bytes uint64  `json:"bytes,omitempty"`
+	Share float64 `json:"share"` // of all keys that were read
+	// Patterns holds the largest ones, with their shares of this database.
+	Patterns []*patterns.Node `json:"patterns,omitempty"`
+}
+
+// How much people see. JSON and CSV have every database, with as many patterns as --top says.
+const (
+	shownDatabases        = 16 // unless --top is larger
+	shownDatabasePatterns = 3
+	briefDatabases        = 4 // in a terminal's summary, with one pattern each
+)
+
+// databasesBy returns the measure that ranks databases. Requests are not counted by database.
+func (r *Report) databasesBy() keyset.Measure {
+	if r.focus == keyset.Keys || !r.HasBytes {
+		return keyset.Keys
+	}
+	return keyset.Bytes
+}
+
+// addDatabases lists the databases, the largest first, if several hold keys.
+func (r *Report) addDatabases(s *keyset.Summary, found *patterns.Counter) {
+	if found.Prefix != "" || len(found.DatabaseNumbers(s)) < 2 {
+		return
+	}
+	by := r.databasesBy()
+	for _, db := range found.Databases(s) {
+		share := report.Share(by.Of(db.Keys, db.Bytes, 0), by.Of(s.Keys, s.Bytes, 0))
+		r.Databases = append(r.Databases, databaseReport{db.DB, db.Keys, db.Bytes, share, db.Largest(by, r.kindRows)})
+	}
+	slices.SortStableFunc(r.Databases, func(a, b databaseReport) int { return cmp.Compare(b.Share, a.Share) })
+}
+
+// databasesSection lists the databases with their largest patterns.
+func (r *Report) databasesSection() human.Section {
+	if len(r.Databases) == 0 {
+		return human.Section{}
+	}
+	if r.brief { // a table would seldom fit
+		return human.Section{Role: human.Detail, Gap: true, Lead: human.Say(r.summariseDatabases())}
+	}
+	s := human.Section{Title: "Databases" + r.ofSelection()}
+	databases := max(shownDatabases, r.kindRows)
+	t := human.NewTable("db", "share", "keys", "total", "largest patterns", "of the db", "±").Numbers(0).Names(4).Named("databases")
+	for i, db := range r.Databases {
+		r.putDatabase(t, db)
+		if i < databases {
+			r.showDatabase(t, db)
+		}
+	}
+	if rest := r.Databases[min(databases, len(r.Databases)):]; len(rest) > 0 {
+		share := lists.SumOf(rest, func(db databaseReport) float64 { return db.Share })
+		s.Notes = human.Say(fmt.Sprintf("%s: %s. --top shows more.", human.Counted(len(rest), "further database"), human.Percent(share)))
+	}
+	s.Table = t.WithoutEmpty()
+	return s
+}
+
+// summariseDatabases returns a sentence on the largest databases, and the largest pattern of each.
+func (r *Report) summariseDatabases() string {
+	var parts []string
+	for _, db := range r.Databases[:min(len(r.Databases), max(briefDatabases, r.kindRows))] {
+		holds := human.Counted(db.Keys, "key")
+		if r.databasesBy() == keyset.Bytes {
+			holds = human.Bytes(db.Bytes)
+		}
+		if len(db.Patterns) > 0 {
+			holds += ", led by " + report.Shorten(db.Patterns[0].Name)
+		}
+		parts = append(parts, fmt.Sprintf("%d (%s)", db.DB, holds))
+	}
+	if rest := len(r.Databases) - len(parts); rest > 0 {
+		parts = append(parts, human.Count(rest)+" more")
+	}
+	return "Databases: " + human.Enumerate(parts, "and") + "."
+}
+
+// showDatabase adds a row for each of a database's first patterns. The first row has its totals.
+func (r *Report) showDatabase(t *human.Table, db databaseReport) {
+	bytes := ""
+	if r.HasBytes {
+		bytes = human.Bytes(db.Bytes)
+	}
+	totals := []string{strconv.Itoa(db.DB), human.Percent(db.Share), human.Count(db.Keys), bytes}
+	if len(db.Patterns) == 0 {
+		t.Add(append(totals, "", "", "")...)
+	}
+	shown := db.Patterns[:min(shownDatabasePatterns, len(db.Patterns))]
+	for i, name := range report.ShortenAll(lists.Map(shown, func(n *patterns.Node) string { return n.Name })) {
+		t.Add(append(totals, name, shown[i].ShareText(), shown[i].ErrorText())...)
+		totals = make([]string, len(totals))
+	}
+}
+
+// putDatabase adds the rows of CSV, which add up to the database.
+func (r *Report) putDatabase(t *human.Table, db databaseReport) {
+	put := func(pattern string, keys, bytes uint64, margin *float64) {
+		t.PutHidden(report.Data("database", db.DB).With("pattern", pattern).With("keys", keys).
+			With("memory_bytes", report.Known(bytes, r.HasBytes)).With("margin_share", margin))
+	}
+	for _, n := range db.Patterns {
+		put(n.Name, n.Keys, n.Bytes, new(n.RelativeError()))
+		db.Keys -= n.Keys
+		db.Bytes -= n.Bytes
+	}
+	if db.Keys > 0 {
+		put(report.Others, db.Keys, db.Bytes, nil)
+	}
+}
