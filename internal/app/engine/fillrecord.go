@@ -42,6 +42,7 @@ func (e *engine) fill(m *measurement, parts []part) {
 		rec.IOThreads = metrics.IOThreads(m.Before.Nodes, m.After.Nodes, e.ioThreads(), e.warmupRamp())
 	}
 	e.fillSlots(m)
+	e.noteEmptyReads(&rec.Totals)
 	e.note(e.metrics.Interference(m.Before.Nodes, m.After.Nodes, rec.Environment.StealShare, e.timeline.CarriedOut))
 	if rec.ErrorExamples = e.errorExamples(rec.Totals.ErrorKinds); rec.ErrorExamples != "" {
 		rec.Notify(results.RequestsFailed.New(results.FailedWith + rec.ErrorExamples))
@@ -49,6 +50,18 @@ func (e *engine) fill(m *measurement, parts []part) {
 	if n := m.Tally.Postponed; n > 0 && rec.Pacing != nil {
 		rec.Pacing.Postponed = n
 		rec.Notify(requestsPostponed.Newf("the rate is a cap, and the system held back %s, whose latency counts from when they were sent", human.Counted(n, "request")))
+	}
+}
+
+// noteEmptyReads warns if no read of a load has found a key, and nothing writes those keys.
+func (e *engine) noteEmptyReads(t *results.Totals) {
+	// A reply that fits a hit too, such as a null from HGET, is a miss if no other keys have the prefix.
+	mayHaveHit := t.Hits > 0 || (t.Undecided > 0 && e.GivenPrefix && e.statement.Shared)
+	if e.PreloadAdvice == "" || mayHaveHit || t.Misses+t.Undecided == 0 {
+		return
+	}
+	if e.workload.ReadsUnwrittenKeys() && len(e.rec.Notices.Of(keysUnwritten)) == 0 {
+		e.rec.Notify(keysUnwritten.New("all reads were empty, since nothing writes their keys: " + e.PreloadAdvice))
 	}
 }
 

@@ -27,6 +27,7 @@ var (
 	counterDisagrees       = notice.Define("counter_disagrees", notice.Warning)
 	workloadDoubt          = notice.Define("workload_doubt", notice.Warning)
 	keysNotReset           = notice.Define("keys_not_reset", notice.Warning)
+	keysUnwritten          = notice.Define("keys_unwritten", notice.Warning)
 	cacheCold              = notice.Define("cache_cold", notice.Warning, "hits")
 	proxyBypassed          = notice.Define("proxy_bypassed", notice.Warning)
 )

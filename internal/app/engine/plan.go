@@ -202,6 +202,9 @@ type Plan struct {
 	// GivenPrefix is true if the user chose Prefix, so that other keys may
 	// have it.
 	GivenPrefix bool
+	// PreloadAdvice says what to do if the load reads only keys that nothing writes. It is "" if
+	// the user has chosen such a load.
+	PreloadAdvice string
 	// Unprefixed, if not nil, compiles the workload without Prefix. A run sends that one to
 	// a target that is known to be empty.
 	Unprefixed func() (*workloads.Workload, error)

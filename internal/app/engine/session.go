@@ -183,6 +183,7 @@ func (s *Session) Trial(ctx context.Context, rate float64, warmup, length time.D
 	t.Result = recorder.Result(tally, rate)
 	t.tally = tally
 	t.BusyShare = tally.BusyShare
+	e.noteEmptyReads(&t.Totals)
 	t.ErrorTexts = e.errorExamples(t.Totals.ErrorKinds)
 	t.CPUSeconds = float64(lists.Sum(tally.CPUNanos)) / 1e9
 	judged := results.Record{Config: e.rec.Config, Totals: t.Totals, Pacing: t.Pacing, Client: results.Client{BusyShare: t.BusyShare}}

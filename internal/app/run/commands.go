@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/keyspec"
@@ -102,13 +103,23 @@ func constantKey(line workloads.Line) string {
 	}
 	keys, _ := keyspec.Find(args).Keys(nil, args)
 	for _, key := range keys {
-		read := workloads.Line{Command: workloads.JoinLine([]string{"GET", string(args[key.Arg])})}
-		alone := workloads.Spec{Name: "key", Keys: CommandKeys, Commands: &workloads.Commands{Send: []workloads.Line{read}}}
-		if w, err := alone.Compile(workloads.Options{}); err == nil && w.ReachableKeys() == 1 {
+		if isConstant(string(args[key.Arg])) {
 			return string(args[key.Arg])
 		}
 	}
 	return ""
+}
+
+// isConstant reports whether a word of a command line always stands for the same key.
+func isConstant(key string) bool {
+	w, err := compileAlone(workloads.JoinLine([]string{"GET", key}))
+	return err == nil && w.ReachableKeys() == 1
+}
+
+// compileAlone compiles a workload that has only one command line.
+func compileAlone(command string) (*workloads.Workload, error) {
+	alone := workloads.Spec{Name: "line", Keys: CommandKeys, Commands: &workloads.Commands{Send: []workloads.Line{{Command: command}}}}
+	return alone.Compile(workloads.Options{Clock: engine.WallClock{}})
 }
 
 // nameLines gives lines of the same command names of their own, such as "GET 2".

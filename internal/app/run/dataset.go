@@ -16,7 +16,7 @@ type Dataset struct {
 
 // MayPreloadOnce reports whether repetitions of the run can share a Dataset.
 func (s *Setup) MayPreloadOnce() bool {
-	return s.System.Attached() && !s.Agents.Shared() && s.Plan.KeepsPreload()
+	return s.System.Attached() && !s.Agents.Shared() && s.Plan.KeepsPreload() && !s.preloadsOnlyFixedKeys()
 }
 
 // WriteDataset opens the target, writes the run's keys, and notes them in a file in undoFolder. The

@@ -70,6 +70,9 @@ func (s *Setup) dryRun(ctx context.Context, session bool, state func(context.Con
 	opening := time.Since(began)
 	dry.findKeptPrefix(ctx, cluster)
 	dry.connect(cluster)
+	if err := dry.fitFixedKeys(ctx, engine.Inquiry{Session: session, Dry: true}); err != nil {
+		return nil, errors.Join(err, cluster.Close(context.WithoutCancel(ctx)))
+	}
 	if statement, err = state(ctx, dry.Plan); err == nil {
 		statement.Cores = s.chosenCores()
 		statement.Opening = opening
@@ -126,6 +129,9 @@ func (s *Setup) openTarget(ctx context.Context, session bool) (targets.Cluster, 
 	s.findKeptPrefix(ctx, cluster)
 	s.connect(cluster)
 	s.findEarlier()
+	if err := s.fitFixedKeys(ctx, engine.Inquiry{Session: session}); err != nil {
+		return nil, errors.Join(err, cluster.Close(context.WithoutCancel(ctx)))
+	}
 	return cluster, nil
 }
 

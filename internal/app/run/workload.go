@@ -78,7 +78,9 @@ func (s *Setup) loadSpec() (err error) {
 		s.Workload = s.Spec.Name
 		return nil
 	case own:
-		s.Spec, err = s.commandSpec()
+		if s.Spec, err = s.commandSpec(); err == nil {
+			s.addFixedKeys()
+		}
 		return err
 	}
 	s.Workload = cmp.Or(s.Workload, workloads.Default)
@@ -118,6 +120,7 @@ func (s *Setup) Compile() error {
 		names := human.Enumerate(lists.Map(foreign, system.OptionName), "and")
 		s.Plan.Notices.Add(settingsIgnored.Newf("it runs without --server-arg %s, which only other products take", names).About(names))
 	}
+	s.Plan.PreloadAdvice = s.preloadAdvice()
 	s.Plan.Unprefixed = nil
 	if s.prefersNoPrefix() {
 		s.Plan.Unprefixed = func() (*workloads.Workload, error) { return s.compileUnder("") }
