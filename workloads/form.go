@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -99,7 +100,8 @@ func parseWord(field string) (word, error) {
 	inner, opened := strings.CutPrefix(field, "{")
 	inner, closed := strings.CutSuffix(inner, "}")
 	if !opened || !closed || strings.ContainsAny(inner, "{}[]") {
-		return word{}, fmt.Errorf("has %q; a word is either text or one placeholder, such as {key}", clip(field))
+		problem := cmp.Or(wordOfOtherSyntax(field), "a word is either text or one placeholder, such as {key}")
+		return word{}, fmt.Errorf("has %q; %s", clip(field), problem)
 	}
 	name, parameter, given := strings.Cut(inner, ":")
 	kind, known := formPlaceholders[name]
@@ -107,7 +109,7 @@ func parseWord(field string) (word, error) {
 	takesParameter := needsParameter || kind == argKey || kind == argValue
 	switch {
 	case !known:
-		return word{}, fmt.Errorf("has %q; %s", clip(field), closestPlaceholder(name))
+		return word{}, fmt.Errorf("has %q; %s", clip(field), cmp.Or(wordOfOtherSyntax(field), closestPlaceholder(name)))
 	case given && !takesParameter:
 		return word{}, fmt.Errorf("has %q; {%s} takes no parameter after a colon", clip(field), name)
 	case needsParameter && parameter == "":

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/resp"
@@ -124,8 +126,9 @@ func lineKind(name, parameter string) (kind argKind, known bool) {
 func checkNoPlaceholder(name string) error {
 	const shortest = 4 // shorter names, such as that of {tag}, resemble too many words
 	asText := fmt.Sprintf("to send it as text, write {brace}%s}", name)
-	if _, ofForms := formPlaceholders[name]; ofForms {
-		return fmt.Errorf("has {%s}, which only operations have; use {key} or {number:1-100}, or, %s", name, asText)
+	if kind, ofForms := formPlaceholders[name]; ofForms {
+		instead := cmp.Or(placeholdersOfOperations[kind], drawANumber)
+		return fmt.Errorf("has {%s}, which belongs to the other syntax, operations; under commands, %s; %s", name, instead, asText)
 	}
 	names := slices.Sorted(maps.Keys(linePlaceholders))
 	if best := human.ClosestName(name, names); best != "" && (len(name) >= shortest && len(best) >= shortest || best == "key" && name[0] == 'k') {
@@ -167,6 +170,10 @@ func parseLinePlaceholder(kind argKind, name, parameter string) (step, error) {
 		}
 	case kind == argLineKey:
 		label, err := strconv.Atoi(parameter)
+		if err != nil && unicode.IsLetter(rune(parameter[0])) {
+			return p, fmt.Errorf("a family belongs to the other syntax, operations; under commands, write its pattern, as in %s:{n}, "+
+				"or {key:1} for a key that occurs several times", clip(parameter))
+		}
 		if err != nil || label < 1 || label > maxKeyLabel {
 			return p, fmt.Errorf("want {key}, or {key:1} to {key:%d} for a key that occurs several times", maxKeyLabel)
 		}

@@ -84,7 +84,7 @@ func TestLineSends(t *testing.T) {
 
 func TestLineIsRefused(t *testing.T) {
 	for line, want := range map[string]string{
-		`GET {kye}`: "did you mean {key}", `SET {key} {vlaue}`: "did you mean {value}", `HGET {key} {field}`: "only operations have",
+		`GET {kye}`: "did you mean {key}", `SET {key} {vlaue}`: "did you mean {value}", `HGET {key} {field}`: "the other syntax",
 		`SET {key} {"a":1}`: "single quotes", `GET`: "lacks arguments", `{key} a`: "name comes first", `GET {key:x}`: "{key:1}",
 		`flushall`: "acts on the server", `CONFIG SET a b`: "only CONFIG GET", `SELECT 1`: "state of its connection", `FUNCTION FLUSH`: "only FUNCTION",
 		`CLIENT {key}`: "only CLIENT", `MULTI`: "under transaction", `SUBSCRIBE a`: "push messages", `SET a {vector:0}`: "dimensions",

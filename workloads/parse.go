@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -151,21 +152,24 @@ func syntaxFault(body ast.Node, err error) Fault {
 		return Fault{Problem: err.Error()}
 	}
 	problem := described.GetMessage()
+	fault := faultAt(body, described.GetToken(), "")
 	var unknown *yaml.UnknownFieldError
 	var mismatch *yaml.TypeError
 	var overflow *yaml.OverflowError
 	var unexpected *yaml.UnexpectedNodeTypeError
 	switch {
 	case errors.As(err, &unknown):
-		problem = unknownField(described.GetToken())
+		problem = cmp.Or(fieldOfOtherSyntax(fault.Field), unknownField(described.GetToken()))
 	case errors.As(err, &mismatch):
-		problem = "is not a " + kindName(mismatch.DstType)
+		problem = "is not a " + kindName(mismatch.DstType) + typeOfOtherSyntax(fault.Field)
 	case errors.As(err, &overflow):
 		problem = fmt.Sprintf("%s does not fit a %s", overflow.SrcNum, kindName(overflow.DstType))
 	case errors.As(err, &unexpected):
 		problem = fmt.Sprintf("is a %s, want a %s", strings.ToLower(unexpected.Actual.YAMLName()), strings.ToLower(unexpected.Expected.YAMLName()))
+		problem += typeOfOtherSyntax(fault.Field)
 	}
-	return faultAt(body, described.GetToken(), problem)
+	fault.Problem = problem
+	return fault
 }
 
 // kindName describes a Go type in terms that authors of workload files know.

@@ -74,7 +74,14 @@ func (s *Spec) validateForm(f *Faults, at string, m *Mix, c *call) {
 	for i, w := range c.form.words {
 		switch w.kind {
 		case argKey:
-			f.addIf(w.text != "" && s.familyNumber(w.text) == ownFamily, at+".command", "{key:%s} does not name a known family", clip(w.text))
+			if w.text == "" || s.familyNumber(w.text) != ownFamily {
+				break
+			}
+			if problem := wordOfOtherSyntax("{key:" + w.text + "}"); problem != "" {
+				f.add(at+".command", "has {key:%s}; %s", clip(w.text), problem)
+			} else {
+				f.add(at+".command", "{key:%s} does not name a known family", clip(w.text))
+			}
 		case argValue:
 			if _, err := parseSizes(w.text); w.text != "" && err != nil {
 				f.add(at+".command", "{value:%s}: %v", clip(w.text), err)

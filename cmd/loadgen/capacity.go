@@ -117,6 +117,9 @@ func (o *capacityOptions) run(cmd *cobra.Command, args []string) error {
 	e := &capacity.Experiment{Objectives: o.slo, Migrating: o.during != "", Search: o.search}
 	for _, s := range systems {
 		if i := slices.IndexFunc(s.flags, func(word string) bool { return isForeign(cmd.Flags(), word) }); i >= 0 {
+			if system.OptionName(s.flags[i]) == "wait-time" {
+				return app.Usage(errCapacityWithWaitTime)
+			}
 			return app.Usagef("--%s does not apply to capacity: leave it out", system.OptionName(s.flags[i]))
 		}
 		e.Systems = append(e.Systems, &capacity.System{Name: s.name, Options: s.options})

@@ -48,7 +48,7 @@ func registerWorkload(f *pflag.FlagSet, o *run.Options) {
 		f.StringVar(&o.Ratio, "ratio", "", "ratio `SET:GET`, such as 1:9 (default: the workload's)")
 		f.StringVar(&o.Popularity, "popularity", "", "`distribution` of requests over keys: uniform, a Zipf exponent such as 0.99, "+
 			"or hotspot:data=0.01,requests=0.9 (default: the workload's)")
-		f.StringVar(&o.TTL, "ttl", "", "`time` to live that writes set, such as 60s, 1m-5m or none (default: the workload's)")
+		f.StringVar(&o.TTL, "ttl", "", "`time` to live that writes set, such as 60s, 1m-5m or none; not for command lines (default: the workload's)")
 		pointerFlag(f, &o.Slot, (*pflag.FlagSet).IntVar, "slot", 0, "slot for workloads that send everything to one slot (default: the workload's)")
 	})
 	registerCommands(f, o)
@@ -66,7 +66,7 @@ func registerClients(f *pflag.FlagSet, o *run.Options) {
 		f.IntVarP(&o.Pipeline, "pipeline", "P", runconfig.DefaultPipeline, "maximum number of requests in flight per connection")
 		f.IntVar(&o.WaitReplicas, "wait-replicas", 0, "make each write wait until this `number` of replicas has it (WAIT); it counts as an error if too few have it in time")
 		f.DurationVar(&o.WaitLimit, "wait-limit", runconfig.DefaultWaitLimit, "with --wait-replicas, how long a write waits at most")
-		f.BoolVar(&o.FillMisses, "fill-misses", false, "SET a key after each GET that did not find it, as applications with a cache do; these writes are counted separately")
+		f.BoolVar(&o.FillMisses, "fill-misses", false, "SET a key after each GET that did not find it, as applications with a cache do; these writes are counted separately; not for command lines")
 		names, _ := library.Names()
 		f.StringVar(&o.Client.Driver, "driver", engine.DriverWire, "`client` to send the load with: wire (own event loops), go-redis, "+
 			strings.Join(names[:len(names)-1], ", ")+", or exec:COMMAND (see loadgen help client-libraries)")
@@ -126,7 +126,7 @@ func registerMeasurement(f *pflag.FlagSet, o *run.Options) {
 func registerChanges(f *pflag.FlagSet, o *run.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		pointerFlag(f, &o.Migrate, (*pflag.FlagSet).IntVar, "migrate", engine.DefaultMigrate, "number of slots to migrate under load "+
-			fmt.Sprintf("(default %d; 0 on existing servers, with events or --cores)", engine.DefaultMigrate))
+			fmt.Sprintf("(default %d; 0 on existing servers, with command lines, events or --cores)", engine.DefaultMigrate))
 		f.StringVar(&o.Strategy, "strategy", "", "how slots move: key-by-key (SETSLOT and MIGRATE), atomic (by the servers: Valkey 9, Redis 8.4), pushed (Dragonfly's own) (default: the first that the system supports)")
 		cli.SetChoices(f, "strategy", targets.KeyByKey, targets.Atomic, targets.Pushed)
 		f.StringVar(&o.ReadFrom, "read-from", string(targets.ReadPrimary), "which nodes of a cluster answer reads: primary, replica (the replicas of the slot's owner in turn), or any (both)")

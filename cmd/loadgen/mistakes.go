@@ -19,6 +19,10 @@ import (
 	"slotbench/targets/products"
 )
 
+var errCapacityWithWaitTime = errors.New("--wait-time does not apply to capacity, which searches for a rate. " +
+	"To find how many users a system can serve, vary their number:\n" +
+	"  loadgen sweep SYSTEM --wait-time 1s --vary connections=100,300,1000")
+
 // flagError says what to type instead of a wrong flag or value.
 func (p *program) flagError(cmd *cobra.Command, err error) error {
 	if hint := cli.HintForFlag(cmd, err); hint != nil {
@@ -28,6 +32,9 @@ func (p *program) flagError(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if ok && unknown.GetSpecifiedName() == "gate" && cmd.Flags().Lookup("slo") != nil {
 		return fmt.Errorf("--gate does not apply to %s, which has no exit code for a limit: give its latency limit as --slo", cmd.Name())
+	}
+	if ok && unknown.GetSpecifiedName() == "wait-time" && cmd.Name() == "capacity" {
+		return errCapacityWithWaitTime
 	}
 	if ok && unknown.GetSpecifiedName() == "baseline" {
 		return fmt.Errorf("%w. The baseline is the system, or the folder of runs, that you name first:\n"+

@@ -308,6 +308,7 @@ func TestUsageErrorsOfSubcommands(t *testing.T) {
 		"migrate --admin-port-offset 10000":                   "existing Dragonfly",
 		"capacity --slo p99>1ms":                              "--slo",
 		"capacity --during failover":                          "--during",
+		"capacity --wait-time 1s":                             "--vary connections",
 		"capacity --rate 5":                                   "does not apply to capacity",
 		"capacity --migrate 5":                                "--during migrate",
 		"capacity --resolution 2":                             "resolution 2",

@@ -67,7 +67,7 @@ makes it an open loop.`,
 	cli.SetDefault(f, "nodes", "1, or as recorded; 3 with --migrate or --event")
 	cli.SetDefault(f, "rate", "0")
 	cli.SetDefault(f, "arrival", "closed; poisson with --rate")
-	cli.SetDefault(f, "keys", "the workload's, but at most "+strconv.Itoa(versusKeys))
+	cli.SetDefault(f, "keys", "the workload's, but at most "+strconv.Itoa(versusKeys)+" unless its file has commands")
 	cli.SetDefault(f, "out", "runs/TIME-vs")
 	f.Lookup("turns").Usage = "length of a time slice, such as 50ms (default: " + versusTurn.String() + ", or longer if a system needs that)"
 	f.Lookup("primary").Usage = "`metric` that decides the conclusion (default: throughput; p99 with --rate)"

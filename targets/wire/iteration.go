@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"fmt"
-
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 )
@@ -112,21 +110,7 @@ func (c *core) checkExpected(f *flight, reply *resp.Reply) {
 		return
 	}
 	f.MarkUnexpected()
-	if !c.quotedUnexpected {
-		c.quotedUnexpected = true
+	if c.isFirstWrong(request.ClassUnexpected) {
 		c.book.quotes.Note(request.ClassUnexpected, step.Expectation+", but got "+describeReply(reply))
 	}
-}
-
-// describeReply describes a reply for the record. It quotes no stored string, which may be a user's data.
-func describeReply(reply *resp.Reply) string {
-	switch reply.Kind {
-	case resp.Null:
-		return "null"
-	case resp.Int, resp.Simple:
-		return string(reply.Text)
-	case resp.Array, resp.Map, resp.Set:
-		return fmt.Sprintf("an array of length %d", reply.Len)
-	}
-	return fmt.Sprintf("a string of length %d", len(reply.Text))
 }

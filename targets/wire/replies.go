@@ -88,6 +88,7 @@ func (c *core) checkContent(f *flight, reply *resp.Reply) {
 	}
 	if class := f.Form.Check(&f.Request, reply.Raw); class != "" {
 		f.Status, f.Err = request.Failed, class
+		c.quoteChecked(class, reply)
 	}
 }
 

@@ -7,6 +7,7 @@ var (
 	blockingCommand     = notice.Define("blocking_command", notice.Note, notice.Latency...)
 	keysOutsidePrefix   = notice.Define("keys_outside_prefix", notice.Note)
 	keysRepeated        = notice.Define("keys_repeated", notice.Warning)
+	missesUndone        = notice.Define("misses_undone", notice.Warning)
 	missesNotFilled     = notice.Define("misses_not_filled", notice.Warning)
 	prefixMovesKeys     = notice.Define("prefix_moves_keys", notice.Warning)
 	keylessCommands     = notice.Define("keyless_commands", notice.Note, "skew")
