@@ -125,8 +125,8 @@ func registerMeasurement(f *pflag.FlagSet, o *run.Options) {
 // target.
 func registerChanges(f *pflag.FlagSet, o *run.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
-		pointerFlag(f, &o.Migrate, (*pflag.FlagSet).IntVar, "migrate", engine.DefaultMigrate, "number of slots to migrate under load "+
-			fmt.Sprintf("(default %d; 0 on existing servers, with command lines, events or --cores)", engine.DefaultMigrate))
+		pointerFlag(f, &o.Migrate, (*pflag.FlagSet).IntVar, "migrate", engine.DefaultMigrate, "slots to migrate under load "+
+			fmt.Sprintf("(default %d; 0 with existing servers, command lines, events or --cores)", engine.DefaultMigrate))
 		f.StringVar(&o.Strategy, "strategy", "", "how slots move: key-by-key (SETSLOT and MIGRATE), atomic (by the servers: Valkey 9, Redis 8.4), pushed (Dragonfly's own) (default: the first that the system supports)")
 		cli.SetChoices(f, "strategy", targets.KeyByKey, targets.Atomic, targets.Pushed)
 		f.StringVar(&o.ReadFrom, "read-from", string(targets.ReadPrimary), "which nodes of a cluster answer reads: primary, replica (the replicas of the slot's owner in turn), or any (both)")
