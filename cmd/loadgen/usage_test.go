@@ -59,7 +59,7 @@ func TestUsageErrors(t *testing.T) {
 		{[]string{"run", "--strategy", "magic"}, "key-by-key, atomic, pushed"},
 		{[]string{"run", "--strategy", "atomic", "--migrate", "0"}, "nothing migrates"},
 		{[]string{"run", "--target", "local:dragonfly", "--replicas", "1"}, "--replicas is for"},
-		{[]string{"run", "--target", "local:redis", "--replicas", "1", "--nodes", "1"}, "--nodes 3"},
+		{[]string{"run", "--target", "local:redis", "--replicas", "1", "--nodes", "1", "--read-from", "any"}, "'cluster-enabled yes'"},
 		{[]string{"run", "--pipeline", "0"}, `--pipeline "0": want more than 0`},
 		{[]string{"run", "--requests", "0"}, `--requests "0": want more than 0`},
 		{[]string{"run", "--duration", "0s"}, "--duration"},

@@ -21,8 +21,8 @@ func (c *Comparison) launchWarnings() (warnings notice.List) {
 		if threads := chosenThreads(rec); threads != "" && c.anySide(func(other *results.Record) bool { return chosenThreads(other) == "" }) {
 			choices = append(choices, threads+" per node (--cores N or --server-arg proactor_threads=N changes that)")
 		}
-		standalone := func(other *results.Record) bool { return other.Target.Mode == "standalone" }
-		if rec.Target.Mode == "cluster" && rec.NodesAtStart() == 1 && c.anySide(standalone) {
+		standalone := func(other *results.Record) bool { return other.Target.Mode == "standalone" && !choseMode(other) }
+		if rec.Target.Mode == "cluster" && rec.NodesAtStart() == 1 && !choseMode(rec) && c.anySide(standalone) {
 			choices = append(choices, "in cluster mode, which costs time and memory, while another system is standalone")
 		}
 		if len(choices) > 0 {
@@ -30,6 +30,11 @@ func (c *Comparison) launchWarnings() (warnings notice.List) {
 		}
 	}
 	return warnings
+}
+
+// choseMode reports whether the user has turned cluster mode on or off.
+func choseMode(rec *results.Record) bool {
+	return slices.ContainsFunc(rec.Config.ServerArgs, func(arg string) bool { return strings.Contains(strings.ToLower(arg), "cluster-enabled") })
 }
 
 // chosenThreads returns words such as "with 4 threads" if loadgen chose a server's threads, or "".

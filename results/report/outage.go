@@ -115,6 +115,8 @@ func takeoverText(rec *results.Record, e *results.Event) string {
 		parts = append(parts, fmt.Sprintf("%s took over after %s and an election", e.Successor, timeout))
 	case e.Successor != "":
 		parts = append(parts, e.Successor+" took over")
+	case timeout != "" && len(rec.Nodes) == 1:
+		parts = append(parts, "no failover was seen; no other primary could elect a replica")
 	case timeout != "" && e.Target != timeline.EveryNode:
 		parts = append(parts, "no failover was seen; a replica takes over only after "+timeout)
 	}

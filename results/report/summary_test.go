@@ -96,6 +96,16 @@ func TestSummaryOnASmallScreen(t *testing.T) {
 	}
 }
 
+func TestNobodyElectsTheReplicaOfTheOnlyPrimary(t *testing.T) {
+	rec := outage()
+	rec.Nodes = rec.Nodes[:1]
+	rec.Target.Settings = map[string]string{"cluster-node-timeout": "2000"}
+	rec.Events[0].Successor = ""
+	if got := takeoverText(rec, &rec.Events[0]); !strings.Contains(got, "no other primary") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestOutageNamesTheNodeTimeoutOnlyAsItsCause(t *testing.T) {
 	for _, test := range []struct {
 		kind, millis, successor, want string

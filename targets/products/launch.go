@@ -22,6 +22,7 @@ type Options struct {
 	Yield     bool     // the servers have a lower priority than this program
 	Args      []string // further options of the servers
 	Emulated  bool
+	Cluster   bool // a single node of a product that Gossips is a cluster
 	Grows     bool // nodes will be added, so that a single one should be a cluster
 	FirstPort int  // port of the first server, from which the next ones count up; 0: free ports
 	// FirstOnly means that the cluster will only be described, so that it is enough to start its
@@ -38,14 +39,14 @@ func launchReference(ctx context.Context, o Options) (targets.Cluster, error) {
 	return reference.Launch(ctx, reference.Options{
 		Command: o.Command, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Upgrade: o.Upgrade,
 		Gossip: o.Gossip, Consensus: o.Consensus, Partitions: (o.Gossip || o.Consensus) && o.Partitions,
-		FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
+		FirstPort: o.FirstPort, FirstOnly: o.FirstOnly, Cluster: o.Cluster,
 	})
 }
 
 func likeRedis(product string) func(context.Context, Options) (targets.Cluster, error) {
 	return func(ctx context.Context, o Options) (targets.Cluster, error) {
 		return redis.Launch(ctx, redis.LaunchOptions{
-			Product: product, Nodes: o.Nodes, Replicas: o.Replicas, Binary: o.Binary, Upgrade: o.Upgrade,
+			Product: product, Nodes: o.Nodes, Cluster: o.Cluster, Replicas: o.Replicas, Binary: o.Binary, Upgrade: o.Upgrade,
 			CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Partitions: o.Partitions, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
 		})
 	}

@@ -207,7 +207,7 @@ func TestSingleServerRefusesChanges(t *testing.T) {
 		t.Errorf("NOSUCH: got %v, want an unknown command error", err)
 	}
 	for _, o := range []redis.LaunchOptions{
-		{Product: "redis", Nodes: 1, Replicas: 1}, {Product: "redis", Nodes: 3, Replicas: -1}, {Product: "redis", Nodes: 90, Replicas: 2},
+		{Product: "redis", Nodes: 1, Partitions: true}, {Product: "redis", Nodes: 3, Replicas: -1}, {Product: "redis", Nodes: 90, Replicas: 2},
 	} {
 		if err := o.Validate(); err == nil {
 			t.Error(fmt.Sprintf("%+v", o), "passed Validate; want an error")

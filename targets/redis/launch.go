@@ -19,7 +19,8 @@ import (
 type LaunchOptions struct {
 	Product   string   // such as "redis" or "valkey"
 	Nodes     int      // 1: a single server; more: a cluster with this number of primaries
-	Replicas  int      // number of replicas of each primary in a cluster
+	Cluster   bool     // a single primary is a cluster too
+	Replicas  int      // number of replicas of each primary
 	Binary    string   // "": PRODUCT-server, looked up in PATH
 	CPUs      []int    // the CPUs that all servers share; nil: any
 	Yield     bool     // the servers have a lower priority than this program, if both need a CPU
@@ -55,13 +56,13 @@ func (o LaunchOptions) formingTimeout() time.Duration {
 	return min(max(time.Second, time.Duration(servers*servers)*time.Millisecond), 15*time.Second)
 }
 
+func (o LaunchOptions) isCluster() bool { return o.Cluster || o.Nodes > 1 }
+
 // Validate returns an error if the options are invalid.
 func (o LaunchOptions) Validate() error {
 	switch err := launch.CheckSize(o.Nodes, o.Replicas); {
 	case err != nil:
 		return err
-	case o.Replicas > 0 && o.Nodes == 1:
-		return errors.New("launch: replicas belong to a cluster: want 2 nodes or more, 3 for failovers")
 	case o.Partitions && o.Nodes == 1:
 		return errors.New("launch: partitions need 2 nodes or more")
 	}
@@ -75,8 +76,9 @@ func Launch(ctx context.Context, o LaunchOptions) (targets.Cluster, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
+	o.FirstOnly = o.FirstOnly && (o.Nodes > 1 || !o.Cluster) // a cluster of one node needs its slots to be described
 	c := &cluster{options: o, Servers: launch.Servers{Launched: true, CPUs: o.CPUs, FirstPort: o.FirstPort}}
-	reached := nodes.Options{Cluster: o.Nodes > 1, FirstOfSeveral: o.FirstOnly && o.Nodes > 1}
+	reached := nodes.Options{Cluster: o.isCluster(), FirstOfSeveral: o.FirstOnly && o.Nodes > 1}
 	if o.Partitions {
 		var err error
 		if c.network, err = launch.NewNetwork(launch.Host); err != nil {
@@ -95,11 +97,16 @@ func Launch(ctx context.Context, o LaunchOptions) (targets.Cluster, error) {
 			break
 		}
 	}
-	if o.Nodes == 1 {
+	connect := c.form
+	if !o.isCluster() {
 		c.FixedSize = noCluster
-		return c, nil
+		connect = c.addStandaloneReplicas
 	}
-	if err := c.form(ctx); err != nil {
+	err := connect(ctx)
+	if err == nil && o.Nodes == 1 {
+		err = c.awaitStream(ctx)
+	}
+	if err != nil {
 		err = fmt.Errorf("launch: %w\n%s", err, c.Processes.Explain())
 		return nil, errors.Join(err, c.Close(ctx))
 	}
@@ -120,7 +127,7 @@ func (c *cluster) start(ctx context.Context) (node slot.Node, err error) {
 			return behind
 		}
 	}
-	p, node, err := c.StartServer(ctx, c.options.Nodes > 1, spec)
+	p, node, err := c.StartServer(ctx, c.options.isCluster(), spec)
 	if err != nil {
 		return node, err
 	}
@@ -142,7 +149,7 @@ func (o LaunchOptions) spec(port int) launch.Spec {
 		"--port", strconv.Itoa(port), "--bind", launch.Host, "--daemonize", "no",
 		"--save", "", "--appendonly", "no",
 	)
-	if o.Nodes > 1 {
+	if o.isCluster() {
 		timeout := strconv.FormatInt(o.formingTimeout().Milliseconds(), 10)
 		if o.Consensus { // such a cluster forms fast with any timeout, and must keep its leader
 			timeout = servingTimeoutMillis
@@ -161,7 +168,7 @@ func (o LaunchOptions) spec(port int) launch.Spec {
 // and disables replica migration so that a primary without slots stays a
 // primary. Servers before Redis 7 do not support the latter setting.
 func (c *cluster) setServing(ctx context.Context, n *nodes.Nodes, node int) error {
-	if c.options.Nodes == 1 {
+	if !c.options.isCluster() {
 		return nil
 	}
 	_, _ = n.Do(ctx, node, "CONFIG", "SET", "cluster-allow-replica-migration", "no")

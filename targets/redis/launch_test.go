@@ -3,13 +3,17 @@
 package redis_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/redis"
@@ -59,6 +63,36 @@ maxmemory-policy allkeys-lru
 		}
 		if got := server.Value("CONFIG", "GET", "maxmemory-policy").Elems[1].Text; got != "allkeys-lru" {
 			t.Errorf("the policy is %s, want that of the file", got)
+		}
+	})
+}
+
+func TestOneNodeWithAReplica(t *testing.T) {
+	testkit.Long(t)
+	type restarter interface {
+		LaunchedReplicas(int) []slot.Node
+		SignalReplica(context.Context, slot.Node, targets.Signal) error
+		StartReplica(context.Context, slot.Node) error
+	}
+	peer.Each(t, peer.Servers, func(t *testing.T, s *peer.Server) {
+		for cluster, mode := range map[bool]string{false: "cluster_enabled:0", true: "cluster_enabled:1"} {
+			c := redistest.LaunchOn(t, s, redis.LaunchOptions{Nodes: 1, Replicas: 1, Cluster: cluster})
+			primary := peer.Dial(t, c.Access().Addrs[0])
+			if info := primary.Text("INFO"); !strings.Contains(info, mode) || !strings.Contains(info, "connected_slaves:1") {
+				t.Fatalf("want %s and a replica:\n%s", mode, info)
+			}
+			ctx, servers := testkit.Context(t), c.(restarter)
+			replica := servers.LaunchedReplicas(0)[0]
+			if info := peer.Dial(t, replica.Addr()).Text("INFO", "commandstats"); !strings.Contains(info, "cmdstat_del") {
+				t.Errorf("no write has reached the replica yet:\n%s", info)
+			}
+			primary.Text("SET", "key", "value")
+			if err := errors.Join(servers.SignalReplica(ctx, replica, targets.Kill), servers.StartReplica(ctx, replica)); err != nil {
+				t.Fatal(err)
+			}
+			restarted := peer.Dial(t, replica.Addr())
+			restarted.Await("master_link_status:up", "INFO", "replication")
+			restarted.Await("keys=1", "INFO", "keyspace")
 		}
 	})
 }

@@ -96,6 +96,56 @@ func (c *cluster) addReplicas(ctx context.Context) error {
 	})
 }
 
+// addStandaloneReplicas starts the replicas of a server outside any cluster.
+func (c *cluster) addStandaloneReplicas(ctx context.Context) error {
+	if c.options.FirstOnly {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, formLimit)
+	defer cancel()
+	primary := c.Nodes.List()[0]
+	for range c.options.Replicas {
+		if _, err := c.addReplica(ctx, primary); err != nil {
+			return fmt.Errorf("a replica of %s: %w", primary.Addr(), err)
+		}
+	}
+	return nil
+}
+
+// awaitStream waits until a write to the only primary has reached its new replicas. After a diskless
+// sync, Redis holds writes back until a replica's next acknowledgement, which may take a second.
+// One node is ready so soon that WAIT would stall in the measurement.
+func (c *cluster) awaitStream(ctx context.Context) error {
+	replicas := c.LaunchedReplicas(0)
+	if len(replicas) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, formLimit)
+	defer cancel()
+	const key = "slotbench:launch"
+	if _, refused := c.Nodes.Do(ctx, 0, "SET", key, ""); refused == nil { // the user's options may forbid writes
+		if _, err := c.Nodes.Do(ctx, 0, "DEL", key); err != nil {
+			return err
+		}
+	}
+	primary, err := c.Nodes.Info(ctx, 0)
+	if err != nil {
+		return err
+	}
+	return fanout.Each(ctx, replicas, fanout.NoTimeout, func(ctx context.Context, _ int, node slot.Node) error {
+		replica := c.Nodes.Beside(node)
+		defer replica.Close()
+		return until(ctx, "the replica "+node.Addr()+" gets no writes", func(ctx context.Context) error {
+			const offset = "master_repl_offset"
+			info, err := replica.Info(ctx, 0)
+			if err == nil && info.Int(offset) < primary.Int(offset) {
+				err = fmt.Errorf("its offset is %s of %s", info[offset], primary[offset])
+			}
+			return err
+		})
+	})
+}
+
 // addReplica starts a replica, and returns when it is connected to its primary.
 func (c *cluster) addReplica(ctx context.Context, primary slot.Node) (slot.Node, error) {
 	node, err := c.start(ctx)
@@ -104,16 +154,7 @@ func (c *cluster) addReplica(ctx context.Context, primary slot.Node) (slot.Node,
 	}
 	replica := c.Nodes.Beside(node)
 	defer replica.Close()
-	if _, err := replica.Do(ctx, 0, "CLUSTER", "MEET", primary.Host, primary.Port); err != nil {
-		return slot.Node{}, err
-	}
-	if node.ID, err = replica.LearnID(ctx, 0); err != nil {
-		return slot.Node{}, err
-	}
-	if err := c.untilMet(ctx, "it has not discovered its primary", []slot.Node{node, primary}, func(ctx context.Context) error {
-		_, err := replica.Do(ctx, 0, "CLUSTER", "REPLICATE", primary.ID)
-		return err
-	}); err != nil {
+	if node.ID, err = c.replicate(ctx, replica, primary); err != nil {
 		return slot.Node{}, err
 	}
 	if err := until(ctx, "it is not replicating from its primary", replica.CheckLink); err != nil {
@@ -123,6 +164,25 @@ func (c *cluster) addReplica(ctx context.Context, primary slot.Node) (slot.Node,
 	c.launchedReplicas = append(c.launchedReplicas, nodes.Replica{Node: node, Of: primary.ID})
 	c.mu.Unlock()
 	return node, c.setServing(ctx, replica, 0)
+}
+
+// replicate makes a new server the replica of a primary. It returns the server's id in the cluster, if there is one.
+func (c *cluster) replicate(ctx context.Context, replica *nodes.Nodes, primary slot.Node) (id string, err error) {
+	if !c.options.isCluster() {
+		_, err = replica.Do(ctx, 0, "REPLICAOF", primary.Host, primary.Port)
+		return "", err
+	}
+	if _, err := replica.Do(ctx, 0, "CLUSTER", "MEET", primary.Host, primary.Port); err != nil {
+		return "", err
+	}
+	node := replica.List()[0]
+	if node.ID, err = replica.LearnID(ctx, 0); err != nil {
+		return "", err
+	}
+	return node.ID, c.untilMet(ctx, "it has not discovered its primary", []slot.Node{node, primary}, func(ctx context.Context) error {
+		_, err := replica.Do(ctx, 0, "CLUSTER", "REPLICATE", primary.ID)
+		return err
+	})
 }
 
 // LaunchedReplicas returns the servers that were launched as replicas of a node, in that
@@ -149,6 +209,10 @@ func (c *cluster) StartReplica(ctx context.Context, replica slot.Node) error {
 	one := c.Nodes.Beside(replica)
 	defer one.Close()
 	if err := c.RestartAmong(ctx, one, 0); err != nil {
+		return err
+	}
+	if !c.options.isCluster() { // only a cluster's node remembers its primary
+		_, err := c.replicate(ctx, one, c.Nodes.List()[0])
 		return err
 	}
 	return c.setServing(ctx, one, 0)

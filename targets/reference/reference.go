@@ -37,6 +37,8 @@ type Options struct {
 	// as in Redis Cluster, and lets replicas replace their primaries.
 	// Otherwise, the nodes are configured from outside.
 	Gossip bool
+	// Cluster makes a single node with Gossip a cluster, instead of a standalone server.
+	Cluster bool
 	// Consensus does the same as Gossip, but the nodes agree by consensus
 	// instead of gossip.
 	Consensus bool
@@ -66,7 +68,7 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	if o.Gossip || o.Consensus {
 		return redis.Launch(ctx, redis.LaunchOptions{
 			Command: o.Command, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Upgrade: o.Upgrade, Partitions: o.Partitions,
-			Consensus: o.Consensus, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
+			Consensus: o.Consensus, Cluster: o.Cluster, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
 		})
 	}
 	return dflycluster.Launch(ctx, dflycluster.Options{

@@ -41,6 +41,9 @@ func (s *Setup) checkDriver() error {
 	case from != targets.ReadPrimary && !s.System.Attached() && s.System.Replicas == 0:
 		return app.Usagef("--read-from %s: %s has no replicas; launch it with --replicas 1, or attach to a cluster that has some",
 			from, s.System.Redacted())
+	case from != targets.ReadPrimary && s.System.LaunchesStandalone():
+		return app.Usagef("--read-from %s needs a cluster, and %s is a standalone server: use --server-arg 'cluster-enabled yes'",
+			from, s.System.Redacted())
 	case s.WaitReplicas > 0 && !s.System.Attached() && s.WaitReplicas > s.System.Replicas:
 		return app.Usagef("--wait-replicas %d: a node of %s has %d replicas; launch it with --replicas %d",
 			s.WaitReplicas, s.System.Redacted(), s.System.Replicas, s.WaitReplicas)

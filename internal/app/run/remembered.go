@@ -41,7 +41,7 @@ func (s *Setup) suggestSystem() error {
 		return app.Usagef("workload %s has settings of Redis, which %s does not take: %s", s.Spec.Name, system.Target, strings.Join(settings, ", "))
 	}
 	system.ServerArgs = slices.Concat(settings, system.ServerArgs) // the last one wins
-	needsCluster := system.Replicas > 0 || lists.ValueOr(s.Migrate, 0) > 0 || s.eventsNeedCluster()
+	needsCluster := system.DefaultsToCluster() || lists.ValueOr(s.Migrate, 0) > 0 || s.eventsNeedCluster()
 	if suggested.Recorded != nil {
 		suggested.Nodes = min(suggested.Nodes, maxRecordedNodes)
 		system.Standalone = !needsCluster

@@ -16,7 +16,7 @@ type failover struct{}
 
 func (failover) plan(p *planner, s *step) error {
 	if !p.target.About.Can.Failover {
-		return p.cannot("failover", "fail over", "; its nodes need replicas")
+		return p.cannot("failover", "fail over", failoverAdvice(p.target))
 	}
 	if err := p.onNode(s); err != nil {
 		return err
@@ -24,6 +24,14 @@ func (failover) plan(p *planner, s *step) error {
 	s.after = p.restartBefore(s) // that server may be the only replica
 	p.demoted[s.node] = !p.demoted[s.node]
 	return nil
+}
+
+// failoverAdvice says what a system needs for a failover.
+func failoverAdvice(target targetstate.Target) string {
+	if !target.Attached() && !target.IsCluster() {
+		return "; one local Redis or Valkey needs --server-arg 'cluster-enabled yes' and a replica"
+	}
+	return "; its nodes need replicas"
 }
 
 func (failover) act(ctx context.Context, r *Runner, s *step) error {

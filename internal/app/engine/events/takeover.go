@@ -1,7 +1,9 @@
 package events
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -63,11 +65,22 @@ func (t *Timeline) Warnings() (warnings notice.List) {
 		for i, doubt := range s.doubts {
 			warnings.Add(planDoubt.Newf("the plan %s is in doubt: %s", s.File, human.Clean(doubt)).About(fmt.Sprint(i + 1)))
 		}
-		if text := s.noTakeover(nodeTimeout(t.target.About), t.duration); text != "" {
+		if text := cmp.Or(t.noElection(s), s.noTakeover(nodeTimeout(t.target.About), t.duration)); text != "" {
 			warnings.Add(noFailoverExpected.New(text).About(s.Text))
 		}
 	}
 	return warnings
+}
+
+// noElection says that no failover will follow an event because it silences the only primary, or returns "".
+func (t *Timeline) noElection(s *step) string {
+	if !s.Kind.Has(timeline.TimesOut) || s.demoted || nodeTimeout(t.target.About) == 0 || len(t.target.Topology.Nodes) > 1 {
+		return ""
+	}
+	if slices.ContainsFunc(t.steps, func(other *step) bool { return other.Kind == timeline.Failover || other.Kind.Has(timeline.MovesSlots) }) {
+		return ""
+	}
+	return fmt.Sprintf("event %q: no other primary can elect a replica: no failover will be seen; use --nodes 3, or the event failover", s.Text)
 }
 
 // noTakeover returns the reason why a kill or partition will cause no failover

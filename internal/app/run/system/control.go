@@ -42,7 +42,7 @@ func (o *Options) gossips() bool {
 		return false
 	}
 	if o.Nodes == 1 {
-		return o.Standalone // gossiping nodes are launched as Redis is
+		return o.LaunchesStandalone() || (o.Replaced && o.Replicas > 0) // gossiping nodes are launched as Redis is
 	}
 	return o.Nodes > 1 && (o.Partitions || o.Atomic || o.Replaced && o.Replicas > 0)
 }

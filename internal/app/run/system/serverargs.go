@@ -32,16 +32,18 @@ func (o *Options) args() ([]string, error) { return o.commandLine(o.ServerArgs) 
 // commandLine is args for any options.
 func (o *Options) commandLine(options []string) (args []string, err error) {
 	for _, text := range options {
-		parts, ok := resp.SplitWords([]byte(strings.TrimLeft(strings.TrimSpace(text), "-")), nil)
-		if !ok || len(parts) == 0 || len(parts[0]) == 0 {
+		words := optionWords(text)
+		if words == nil {
 			return nil, app.Usagef("--server-arg: want an option and its value, such as 'io-threads 4'; " +
 				"put a value that contains spaces in quotes")
 		}
-		words := lists.Map(parts, func(part []byte) string { return string(part) })
-		if name, value, joined := strings.Cut(words[0], "="); joined { // the user wrote name=value
-			words = append([]string{name, value}, words[1:]...)
+		if o.clusterModeIn(words) != "" {
+			continue
 		}
 		name := strings.ToLower(words[0])
+		if name == clusterEnabled {
+			return nil, o.refuseClusterMode()
+		}
 		if reserved := reservedOptionIn(words); reserved != "" {
 			return nil, app.Usagef("--server-arg %s: loadgen sets that itself, to reach the servers that it launches", reserved)
 		}
@@ -64,6 +66,19 @@ func (o *Options) commandLine(options []string) (args []string, err error) {
 		args = append(append(args, "--"+words[0]), words[1:]...)
 	}
 	return args, nil
+}
+
+// optionWords splits a --server-arg into the option's name and its values. It returns nil if the text is malformed.
+func optionWords(text string) []string {
+	parts, ok := resp.SplitWords([]byte(strings.TrimLeft(strings.TrimSpace(text), "-")), nil)
+	if !ok || len(parts) == 0 || len(parts[0]) == 0 {
+		return nil
+	}
+	words := lists.Map(parts, func(part []byte) string { return string(part) })
+	if name, value, joined := strings.Cut(words[0], "="); joined { // the user wrote name=value
+		return append([]string{name, value}, words[1:]...)
+	}
+	return words
 }
 
 // absolutePaths makes the files in the value of an option absolute. A flagfile may list several.

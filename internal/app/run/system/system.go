@@ -46,6 +46,8 @@ type Options struct {
 	ForeignArgs []string `json:"-"`
 	// OtherCores holds the Cores of all systems of a command. Each leaves loadgen the same CPUs.
 	OtherCores []int `json:"-"`
+	// BesideReplicas means that the system is compared with one that ChoosesNodesForReplicas.
+	BesideReplicas bool `json:"-"`
 
 	// These say what a run needs. They determine the default control plane.
 	Partitions bool // an event cuts off nodes from the others
@@ -133,10 +135,8 @@ func (o *Options) Check() error {
 		return app.Usagef("--map is for an existing cluster, not for %s", o.Redacted())
 	case o.Replicas != 0 && !product.Replicas:
 		return app.Usagef("--replicas is for local servers of %s, not for %s", Those(Replicates, "and"), o.Redacted())
-	case o.Replicas > 0 && o.Nodes == 0 && o.NodeCount() == 1:
-		return app.Usagef("--replicas %d with --cores %d, which gives one node: replicas belong to a cluster; add --nodes 3", o.Replicas, o.Cores)
-	case o.Replicas < 0 || o.Replicas > 0 && o.NodeCount() == 1:
-		return app.Usagef("--replicas %d with --nodes %d: replicas belong to a cluster; use --nodes 3, the fewest that fail over by themselves", o.Replicas, o.NodeCount())
+	case o.Replicas < 0:
+		return app.Usagef("--replicas %d: want 0 or more", o.Replicas)
 	case o.Nodes < 0:
 		return app.Usagef("--nodes %d: want 1 or more", o.Nodes)
 	}
@@ -144,7 +144,7 @@ func (o *Options) Check() error {
 		return app.Usage(err)
 	}
 	o.Nodes = o.NodeCount()
-	if err := o.checkControl(); err != nil {
+	if err := cmp.Or(o.checkControl(), o.checkClusterMode()); err != nil {
 		return err
 	}
 	if _, err := o.Maps.Reach(); err != nil {
