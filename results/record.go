@@ -311,6 +311,9 @@ type Node struct {
 	// in Target.Settings, if the run was asked for them.
 	ID       string            `json:"id,omitempty" csv:"-"`
 	Settings map[string]string `json:"settings,omitempty" csv:"-"`
+
+	// UsedBytes is the node's used_memory at the end of the run; nil: unknown.
+	UsedBytes *int64 `json:"used_bytes,omitempty" csv:"-"`
 }
 
 // Growth is what a node gained from before the preload to the end of the run.

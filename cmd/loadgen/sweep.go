@@ -36,7 +36,7 @@ func newSweep(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sweep [SYSTEM…] --vary NAME=VALUES",
 		Short: "Measure how throughput or latency depends on a setting",
-		Long: `sweep measures systems under each value of one or two settings, draws the
+		Long: `sweep measures systems under each value of up to three settings, draws the
 curves, and says where they grow and where they stop. A setting is a flag of a
 run, such as pipeline, cores, nodes or value-size, or server.NAME for an option
 of the local servers. Points that loadgen or this machine limited are marked,
@@ -58,7 +58,7 @@ open one.`,
 	f := cmd.Flags()
 	f.SortFlags = false
 	f.StringArrayVar(&o.vary, "vary", nil, "`setting` and its values, such as pipeline=1,4,16 or server.io-threads=1,2,4; "+
-		"a second --vary gives a curve for each of its values")
+		"a second and a third --vary give a curve for each combination of their values")
 	f.IntVar(&o.sweep.Rounds, "runs", sweep.DefaultRounds, "number of runs of each point, one in each round; intervals need 5")
 	f.StringVar(&o.primary, "primary", "",
 		"the `metric` that the answer is about (default: throughput of a closed loop, p99 of an open one)")
@@ -70,7 +70,7 @@ open one.`,
 	o.registerOutput(f)
 	o.registerDryRun(f)
 	f.Lookup("name").Usage = "`name` of a system in all output; repeat the flag in the order of the systems"
-	cli.SetDefault(f, "nodes", "1, or as recorded; 3 for skew or popularity")
+	cli.SetDefault(f, "nodes", "1, or as recorded; 3 for skew, popularity or replicas")
 	f.Lookup("rate").Usage = "requests per second of an open loop, such as 20k (default: a closed loop)"
 	f.Lookup("duration").Usage = "how long each point is measured in each round"
 	cli.SetDefault(f, "duration", fmt.Sprintf("%s, or %d wait times", sweep.DefaultDuration, sweep.DefaultWaits))
@@ -90,6 +90,7 @@ func (o *sweepCommand) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	o.options.CommandLine = o.commandLine
+	o.sweep.Out = o.out
 	o.sweep.Parse = func(command []string) (*sweep.Experiment, error) { return parseSweep(cmd.Context(), command) }
 	format := cmp.Or(o.format, output.Table)
 	if err := errors.Join(checkFormat(format, sweep.Formats...), o.describe(cmd.Flags(), args)); err != nil {
@@ -162,8 +163,9 @@ func (o *sweepCommand) describe(f *pflag.FlagSet, args []string) (err error) {
 	}
 	aboutSkew := strings.HasPrefix(strings.ToLower(o.primary), "skew") ||
 		slices.ContainsFunc(o.sweep.Varied, func(s sweep.Setting) bool { return s.Name == "popularity" })
-	o.sweep.Options = func(system int, values []string) (run.Options, error) {
+	o.sweep.Options = func(system int, values []string, besideReplicas bool) (run.Options, error) {
 		options := systems[system].options
+		options.System.BesideReplicas = besideReplicas
 		for i, value := range values {
 			if err := change(&options, []string{o.sweep.Varied[i].Flag(value)}); err != nil {
 				return options, err
@@ -229,7 +231,7 @@ func sweepDefaults(o run.Options, aboutSkew bool) run.Options {
 	if o.Rate == nil && o.Arrival == "" && len(o.Phases) == 0 && !o.Replays() {
 		o.Rate = new(float64)
 	}
-	if s := &o.System; s.Nodes == 0 && s.Cores == 0 && s.Replicas == 0 && o.Migrate == nil && !s.Attached() && !aboutSkew && !hasRecordedShape(&o) {
+	if s := &o.System; s.Nodes == 0 && s.Cores == 0 && !s.DefaultsToCluster() && o.Migrate == nil && !s.Attached() && !aboutSkew && !hasRecordedShape(&o) {
 		s.Nodes = 1
 	}
 	return o

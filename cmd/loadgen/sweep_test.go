@@ -134,6 +134,7 @@ func TestSweepUsage(t *testing.T) {
 		"sweep --vary pipeline=1,2 --rounds 0":                    "--runs 0",
 		"sweep --vary pipeline=1,2 --warmup 1s --turns 50ms":      "cannot be interleaved",
 		"sweep --vary pipeline=1,2 --vary keys=1,2 --vary resp=2": "two values",
+		"sweep --vary P=1,2 --vary c=1,2 --vary P=3,4":            "given twice",
 		"capacity reference --target reference":                   "both name a system",
 		"capacity --curve 1":                                      "a curve of 1 points",
 	} {
@@ -158,4 +159,44 @@ func TestSweepRefusesOtherValues(t *testing.T) {
 		simulate(t, plain, "sweep --vary pipeline=1,2 --keys 100 --rate 100 --duration 100ms --turns 0",
 			"--value-file", values, "--runs", fmt.Sprint(i+1), "--out", out).exits(c.want)
 	}
+}
+
+// TestSweepKeepsItsDefaults resumes a sweep whose journal names no defaults, as those of older releases.
+// It was interrupted before its first point had a run, so no record tells that point's nodes.
+func TestSweepKeepsItsDefaults(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	const line = "sweep --vary replicas=0,1 --keys 100 -c 20 --wait-time 250ms --turns 0 --runs 1 --out"
+	out := t.TempDir()
+	expect := func(nodes int, seconds float64) {
+		t.Helper()
+		var launched []int
+		open := func(o system.Options) (system.Simulated, error) {
+			if o.Replicas == 0 {
+				launched = append(launched, o.Nodes)
+			}
+			return plain(o)
+		}
+		simulate(t, open, line, out).exits(exitOK)
+		rec, err := results.ReadRun(filepath.Join(out, "round01-point001"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(launched, []int{nodes}) || rec.Config.DurationSeconds != seconds {
+			t.Errorf("got %v nodes for %g s, want %d for %g s", launched, rec.Config.DurationSeconds, nodes, seconds)
+		}
+	}
+	expect(3, 2)
+
+	path := filepath.Join(out, "sweep.json")
+	var journal map[string]any
+	if err := json.Unmarshal(testkit.ReadFile(t, path), &journal); err != nil {
+		t.Fatal(err)
+	}
+	delete(journal, "defaults")
+	journal["runs"] = []int{0, 1}
+	if err := errors.Join(rundir.WriteJSON(path, journal), os.RemoveAll(filepath.Join(out, "round01-point001"))); err != nil {
+		t.Fatal(err)
+	}
+	expect(1, 1)
 }

@@ -57,10 +57,11 @@ var truths = []truth{
 		{line: runLine,
 			want: "peak_ops_per_s=1000 target_rate_ops_per_s=500 duration_s=2 errors=0 hit_share=1 verdict=VALID notices= " +
 				"bounds=throughput_ops_per_s:chosen+throughput_outside_ops_per_s:chosen verdict_reasons= connections=50 limited_by=server",
-			gates: "900 < throughput < 1100, 900 < capacity < 1100, 950us < cpu < 1050us, 55kB < memory < 65kB, 190B < memory.key < 210B"},
+			gates: "900 < throughput < 1100, 900 < capacity < 1100, 950us < cpu < 1050us, 55kB < memory < 65kB, 190B < memory.key < 210B, " +
+				"55kB < memory.used < 65kB"},
 		{line: runLine + "--arrival constant --label k=v", loads: openLoop,
 			want: ofA + "labels=k=v failure= throughput_ops_per_s=400 requests=800 p50_us=1000 max_us=1000 verdict=VALID " +
-				ofFewKeys + "pipeline=1 mean_us=1000 cpu_per_op_us=1000 memory_bytes=60000",
+				ofFewKeys + "pipeline=1 mean_us=1000 cpu_per_op_us=1000 memory_bytes=60000 memory_used_bytes=60000",
 			gates: "380 < throughput < 420, 790 < requests < 810, 0.9ms < mean < 1.1ms"},
 		{line: runLine, loads: closedLoops,
 			want:  "throughput_ops_per_s=1000 target_rate_ops_per_s= verdict=VALID notices=",
@@ -72,7 +73,7 @@ var truths = []truth{
 		{line: versusLine + "--name old --name new --label k=v", loads: pipelined,
 			want: "target=reference|local:redis product=fake version=1 workload=uniform name=old|new labels=k=v runs=5 notices= " +
 				"p99_us=16000|32000 memory_bytes=60000 peak_ops_per_s= bounds= verdict_reasons= connections=2 limited_by=server gate_outcome=|broken " +
-				"system=old|new nodes=1 replicas=0 method= moved_bytes= checked_keys= pause_ms= pause_resolution_ms= failure= hit_share=1 " +
+				"memory_used_bytes=60000 system=old|new nodes=1 replicas=0 method= moved_bytes= checked_keys= pause_ms= pause_resolution_ms= failure= hit_share=1 " +
 				"p50_outside_us=12000|24000 p99_outside_us=16000|32000 p999_us=16000|32000 max_us=16000|32000 duration_s=2..2.2 requests=2000..11000 target_rate_ops_per_s= " +
 				ofFewKeys + "pipeline=8 mean_us=12500|25000 cpu_per_op_us=1000|2000 " +
 				"throughput_ops_per_s=1000|500 metric=throughput change_ratio=|0.5 outcome=|worse verdict=VALID",
@@ -103,7 +104,10 @@ var truths = []truth{
 		{line: sweepLine + "-c 2 --vary pipeline=1,4",
 			want: ofA + "name=reference setting=pipeline setting_value=1|4 second_setting= second_value= unit=ops_per_s " +
 				ofFewKeys + "pipeline=1|4 mean_us=20200 p999_us=20400 " +
-				"throughput_ops_per_s=100|395 step_ratio=|4 memory_bytes=60000 verdict=VALID notices="},
+				"throughput_ops_per_s=100|395 step_ratio=|4 memory_bytes=60000 memory_used_bytes=60000 verdict=VALID notices="},
+		{line: sweepLine + "--vary value-size=10,20 --vary pipeline=1,3 --vary connections=1,2",
+			want: "second_value=1|1|3|3|1|1|3|3 third_setting=connections third_value=1|1|1|1|2|2|2|2 " +
+				"throughput_ops_per_s=50|50|149|149|99|99|297|297"},
 		{line: searchLine + "-c 2 -P 8 --slo p90<25ms",
 			want: ofA + "name=reference slo=p90<25ms connections=2 pipeline=8 " +
 				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held"},

@@ -270,6 +270,7 @@ func buildMetrics() []*Metric {
 		nodeMetrics(),
 		slowdowns(),
 		detectionMetrics(),
+		[]*Metric{usedMemoryMetric()},
 		// A new metric goes here, so that no column of CSV moves.
 	)
 }

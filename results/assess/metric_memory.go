@@ -6,8 +6,34 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
+
+// usedMemoryMetric returns memory.used. Tables show it for existing servers, whose resident memory depends on their past.
+func usedMemoryMetric() *Metric {
+	return &Metric{
+		Name: "memory.used", Title: "used memory", Unit: gate.Bytes, Help: "used_memory of all primaries",
+		Place: MainRow, Hidden: true, OnlyColumn: true, value: usedMemory,
+		whyNone: because("the record lacks the used_memory of a primary"),
+		shows:   func(r *results.Record) bool { return !r.Target.Launched },
+	}
+}
+
+// usedMemory returns the memory that the primaries count as used at the end of the run. It leaves out
+// a node that has lost all its slots, which after a failover holds a second copy of the keys.
+func usedMemory(r *results.Record) (bytes float64, known bool) {
+	for _, node := range r.Nodes {
+		if node.Slots == 0 && (node.SlotsStart > 0 || node.Joined) {
+			continue
+		}
+		if node.UsedBytes == nil {
+			return 0, false
+		}
+		bytes += float64(*node.UsedBytes)
+	}
+	return bytes, bytes > 0
+}
 
 // keyLengthsDiffer is MethodsDiffer for memory. That of a local and an existing server differs for a graver reason.
 func keyLengthsDiffer(a, b *results.Record) string {

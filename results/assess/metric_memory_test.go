@@ -33,3 +33,21 @@ func TestLongerKeysChangeOnlyMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestUsedMemoryCountsEachKeyOnce(t *testing.T) {
+	primary := results.Node{SlotsStart: 9, Slots: 9, UsedBytes: new(int64(100)), RSSBytes: new(int64(9000))}
+	demoted := results.Node{SlotsStart: 7, UsedBytes: new(int64(20))}
+	promoted := results.Node{Joined: true, Slots: 7, UsedBytes: new(int64(23))}
+	for name, c := range map[string]struct {
+		nodes []results.Node
+		want  float64
+	}{
+		"failover":       {[]results.Node{primary, demoted, promoted}, 123},
+		"replaced":       {[]results.Node{primary, {SlotsStart: 7}, promoted}, 123},
+		"silent primary": {[]results.Node{primary, {SlotsStart: 7, Slots: 7}}, 0},
+	} {
+		if got, known := Named("memory.used").Value(&results.Record{Nodes: c.nodes}); got != c.want || known != (c.want > 0) {
+			t.Errorf("%s: got %g, %t; want %g", name, got, known, c.want)
+		}
+	}
+}

@@ -52,5 +52,5 @@ func (m *Metric) IsAppended() bool { return m.Place != NoRow && !slices.Contains
 // for the whole run, whether or not it judges them.
 var (
 	PublishedLatencies = []string{"mean", "p50", "p99", "p99.9"}
-	Published          = slices.Concat(PublishedLatencies, []string{"cpu", "memory"})
+	Published          = slices.Concat(PublishedLatencies, []string{"cpu", "memory", "memory.used"})
 )

@@ -190,6 +190,9 @@ func (h *headline) figureCell(c *column, metric string) cell {
 		return cell{}
 	}
 	shown := cell{text: f.String(), values: []human.Field{tables.FigureField(f)}, marks: h.notesOn(c, f)}
+	if metric == "memory" && !h.isSingle() && !c.first().Target.Launched {
+		h.qualify(&shown, "history", "resident memory, which an existing server may keep from earlier use")
+	}
 	if c.against != nil {
 		shown.change = c.against.Change(metric)
 	}

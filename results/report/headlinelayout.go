@@ -338,6 +338,9 @@ func (h *headline) explain(doc *human.Document) *human.Document {
 	if hasRow(h.rows, "memory") {
 		terms = append(terms, "Server memory is the resident memory of all primaries at the end of a run.")
 	}
+	if hasRow(h.rows, "memory.used") {
+		terms = append(terms, "Used memory is what the primaries report as used_memory, including buffers and all other keys.")
+	}
 	terms = append(terms, "The verdict says whether the measurement can be trusted; it does not rate the server.")
 	terms = append(terms, h.verdictLegend()...)
 	table := doc.Section(tables.HeadlineID)

@@ -31,7 +31,7 @@ func (h *headline) withPublished(rows []row) []row {
 		case hasRow(rows, metric), hasRow(rows, "outside."+metric):
 		case slices.Contains(assess.PublishedLatencies, metric):
 			latencies = append(latencies, h.publishedLatency(metric))
-		default:
+		case metric != "memory.used" || assess.Named(metric).MattersFor(h.records()):
 			costs = append(costs, h.publishedCost(metric))
 		}
 	}

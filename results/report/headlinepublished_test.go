@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"slotbench/results"
+	"slotbench/results/compare"
 )
 
 func TestPublishedFiguresAreShownAndNotJudged(t *testing.T) {
@@ -39,6 +40,31 @@ func TestAScreenGetsThePublishedFiguresThatFit(t *testing.T) {
 		for _, text := range []string{"mean latency", "by command"} {
 			if strings.Contains(out.String(), text) != want {
 				t.Errorf("%d rows should have %q: %t\n%s", height, text, want, &out)
+			}
+		}
+	}
+}
+
+func TestExistingServersShowTheirUsedMemory(t *testing.T) {
+	for _, existing := range []bool{true, false} {
+		var sides []compare.Side
+		for _, side := range againstChanged(t, 10_000, func(*results.Totals) {}).Sides {
+			rec := side.Records()[0]
+			rec.Target.Launched = !existing
+			rec.Nodes = []results.Node{{RSSBytes: new(int64(57e6)), UsedBytes: new(int64(2e6))}}
+			sides = append(sides, compare.Side{Name: side.Name, Runs: []compare.Run{{Record: rec}}})
+		}
+		c, err := compare.Compare(sides, compare.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for format, want := range map[string]string{FormatTable: `used memory +2.00 MB`, "csv-table": "memory_bytes:history"} {
+			var out strings.Builder
+			if err := Comparison(&out, format, c, Options{}); err != nil {
+				t.Fatal(err)
+			}
+			if regexp.MustCompile(want).MatchString(out.String()) != existing {
+				t.Errorf("%s should match %s: %t\n%s", format, want, existing, &out)
 			}
 		}
 	}

@@ -27,6 +27,8 @@ type Document struct {
 	// WarningsBelowAnswer makes a terminal show errors and warnings after the first
 	// section. It suits a report whose tables only explain that section.
 	WarningsBelowAnswer bool
+	// TableWidth is the width at which tables are folded in text that goes to no terminal; 0: they are not.
+	TableWidth int
 	// More says where to find the details that a terminal had no room for, such as
 	// "More: --details". It is shown only if a section was left out.
 	More string

@@ -2,6 +2,7 @@ package human
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 )
 
@@ -54,7 +55,7 @@ func lastDetail(sections []Section) int {
 
 // text returns the title, the sections, the line more, and the closing lines.
 func (d *Document) text(style Style, sections []Section, more string) []byte {
-	p := &printer{Style: style}
+	p := &printer{Style: style, tableWidth: cmp.Or(style.Width, d.TableWidth)}
 	if d.Title != "" {
 		p.line("", Clean(d.Title), bold)
 	}

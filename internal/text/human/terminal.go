@@ -86,7 +86,8 @@ func (d *Document) Terminal(w io.Writer, style Style) error {
 // printer collects the text of a document for a terminal.
 type printer struct {
 	Style
-	out bytes.Buffer
+	tableWidth int // 0: no limit
+	out        bytes.Buffer
 }
 
 // sections writes sections that are filled and cleaned.
@@ -104,7 +105,7 @@ func (p *printer) sections(sections []Section) {
 		}
 		p.charts(s)
 		if s.Table != nil {
-			for _, part := range s.Table.folded(p.Width) {
+			for _, part := range s.Table.folded(p.tableWidth) {
 				p.out.WriteString(terminalLayout(part.Columns, part.Heads(), part.fitted(p.Width)))
 			}
 		}

@@ -65,6 +65,9 @@ func fillNode(n *results.Node, before, after targets.NodeStats) {
 	if after.RSSBytes >= 0 {
 		n.RSSBytes = new(after.RSSBytes)
 	}
+	if after.UsedBytes > 0 {
+		n.UsedBytes = new(after.UsedBytes)
+	}
 	if before.Commands >= 0 && after.Commands >= before.Commands {
 		n.ServerOps = new(after.Commands - before.Commands)
 	}

@@ -23,7 +23,7 @@ import (
 func (r *Result) Document() *human.Document {
 	chart := human.Section{Charts: []human.Chart{r.chart(r.Metric)}}
 	answer := human.Section{Role: human.Answer, Title: "What the runs show", Notes: human.Say(r.Answer...)}
-	doc := &human.Document{Title: r.title(), Origin: r.origin, Notices: r.allNotices()}
+	doc := &human.Document{Title: r.title(), Origin: r.origin, Notices: r.allNotices(), TableWidth: screenWidth}
 	doc.Sections = append(r.overviews(), chart, answer)
 	if r.sample != nil {
 		doc.Commands = tables.Commands(r.sample)
@@ -77,7 +77,7 @@ func (r *Result) allNotices() (notices notice.List) {
 	for _, p := range r.points() {
 		notices.Add(tables.Failure(p.curve.Name+" at "+r.Varied[0].at(p.Value), p.Failure)...)
 	}
-	return notice.Merge(notices, r.Notices)
+	return notice.Merge(notices, r.nodesNotice(), r.Notices)
 }
 
 // timeLayout is the form of a moment in a sentence.
@@ -93,8 +93,7 @@ func (r *Result) period() string {
 }
 
 func (r *Result) title() string {
-	names := lists.Map(r.Varied, func(s Setting) string { return s.Name })
-	return fmt.Sprintf("%s by %s, workload %s", r.metric.Title, human.Enumerate(names, "and"), r.Workload)
+	return fmt.Sprintf("%s by %s, workload %s", r.metric.Title, human.Enumerate(r.settingNames(), "and"), r.Workload)
 }
 
 // The ratios of the largest to the smallest value from which an axis is
@@ -135,7 +134,9 @@ func (r *Result) chart(metric string) plot.Curves {
 	least, most := math.Inf(1), 0.0
 	for _, curve := range r.Curves {
 		line := plot.Line{Name: curve.Name, Shape: shape}
-		if len(r.journal.Systems) > 1 && curve.Second != "" {
+		if curve.Third != "" {
+			line.Family, line.Kind = curve.System+" with "+r.Varied[1].at(curve.Second), curve.Third
+		} else if len(r.journal.Systems) > 1 && curve.Second != "" {
 			line.Family, line.Kind = curve.System, curve.Second
 		}
 		for i, p := range curve.Points {

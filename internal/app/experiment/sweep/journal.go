@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"slotbench/internal/app"
@@ -35,6 +36,7 @@ type journal struct {
 	Why          string    `json:"why,omitempty"`           // why the turns are longer than usual, or there are none
 	Runs         []int     `json:"runs"`                    // for each point, the number of its complete runs
 	WorkloadKeys int64     `json:"workload_keys,omitempty"` // as in Experiment
+	Defaults     defaults  `json:"defaults"`
 	// Files holds digests of the files that the values or the traffic come from, by their paths.
 	Files map[string]string `json:"files,omitempty"`
 	// Common holds the connections of each point, if pilots have chosen them.
@@ -45,8 +47,9 @@ type journal struct {
 	Stalls map[int]time.Duration `json:"dropped_stall_nanos,omitempty"`
 }
 
-// place is the place of a point: the numbers of its system and of its values.
-type place struct{ system, first, second int }
+// place is the place of a point: the numbers of its system, of its first value, and of its curve
+// within the system. There is a curve for each combination of the further settings.
+type place struct{ system, first, curve int }
 
 func pointCount(systems []string, varied []Setting) int {
 	points := len(systems)
@@ -61,7 +64,7 @@ func (j *journal) places() []place {
 	all := make([]place, pointCount(j.Systems, j.Varied))
 	perCurve, perSystem := len(j.Varied[0].Values), len(all)/len(j.Systems)
 	for i := range all {
-		all[i] = place{system: i / perSystem, first: i % perCurve, second: i % perSystem / perCurve}
+		all[i] = place{system: i / perSystem, first: i % perCurve, curve: i % perSystem / perCurve}
 	}
 	return all
 }
@@ -69,8 +72,10 @@ func (j *journal) places() []place {
 // values returns the value of each setting at a place.
 func (j *journal) values(at place) []string {
 	values := []string{j.Varied[0].Values[at.first]}
-	if len(j.Varied) > 1 {
-		values = append(values, j.Varied[1].Values[at.second])
+	rest := at.curve
+	for _, s := range j.Varied[1:] {
+		values = append(values, s.Values[rest%len(s.Values)])
+		rest /= len(s.Values)
 	}
 	return values
 }
@@ -80,7 +85,11 @@ func (j *journal) curveName(at place) string {
 	if len(j.Varied) == 1 {
 		return j.Systems[at.system]
 	}
-	return j.Systems[at.system] + " with " + j.Varied[1].at(j.values(at)[1])
+	var settings []string
+	for i, value := range j.values(at) {
+		settings = append(settings, j.Varied[i].at(value))
+	}
+	return j.Systems[at.system] + " with " + strings.Join(settings[1:], " and ")
 }
 
 func (j *journal) name(at place) string {

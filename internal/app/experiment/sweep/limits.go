@@ -31,7 +31,7 @@ var limitTexts = []limitText{
 	{assess.ByNoise, "The machine was noisy at %s", "the machine was noisy: repeat on a quiet one"},
 	{assess.ByLoadgen, "loadgen itself limited %s", "limited by loadgen, not by the server"},
 	{ByHistory, "An existing server keeps the memory of earlier points, so use --primary memory.key for %s",
-		"includes the memory of earlier points: use --primary memory.key"},
+		"resident memory, which an existing server may keep from earlier points"},
 	{ByCores, "This machine's cores limited %s", "limited by this machine's cores, not by the server"},
 	{assess.ByBacklog, "The replies did not keep up with the rate at %s", "the replies did not keep up with the rate"},
 	{assess.ByStall, "The closed loop stalled at %s", "the closed loop stalled, which hides latency: give a --rate"},

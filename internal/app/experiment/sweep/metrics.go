@@ -13,7 +13,7 @@ import (
 // of a run, and the published ones.
 func allMetrics() []*assess.Metric {
 	rows := lists.Where(assess.Tabled(), func(m *assess.Metric) bool { return m.Place != assess.Remark && !m.IsAppended() })
-	published := lists.Where(lists.Map(assess.Published, assess.Named), func(m *assess.Metric) bool { return !slices.Contains(rows, m) })
+	published := lists.Where(lists.Map(assess.Published, assess.Named), func(m *assess.Metric) bool { return m.Place == assess.NoRow || m.Place == assess.Remark })
 	return slices.Concat([]*assess.Metric{assess.Named(errorShare)}, rows, published, assess.Appended())
 }
 
@@ -78,7 +78,7 @@ func (r *Result) isRowOfARun(m *assess.Metric) bool {
 		return r.has(func(p Point) bool { return p.figure(m.Name).Known && p.text(m.Name) != p.text(skew) })
 	case duringP99:
 		return r.hasFigure(duringMax)
-	case "mean", "p99.9", "capacity", duringMax, busiestCPU, "redirects.moved", "redirects.ask", "redirects.tryagain":
+	case "mean", "p99.9", "capacity", duringMax, busiestCPU, usedMemory, "redirects.moved", "redirects.ask", "redirects.tryagain":
 		return false
 	}
 	return m.Place != assess.RepeatedRow && r.has(func(p Point) bool { return m.MattersFor(p.runs) })

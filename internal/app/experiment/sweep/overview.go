@@ -13,23 +13,48 @@ import (
 	"slotbench/results/tables"
 )
 
-// overview returns the table with which a report begins, below its conditions.
-func (r *Result) overview() human.Section {
-	table, first := r.byMetric, "the first row"
-	fitsSideBySide := !r.hasFigure(migration) && (len(r.Curves) <= 2 || !r.hasFigure(skew)) // on a screen of 80 columns
-	if len(r.journal.Systems) > 1 && fitsSideBySide && !slices.ContainsFunc(r.others(), isOccasional) {
-		table = r.bySystem
-	} else if len(r.Curves) > 1 {
+// busiestHead is the short head of the CPUs of the busiest node, which a note explains.
+const busiestHead = "CPUs"
+
+// overview returns the table with which a report begins on a medium, below its conditions.
+func (r *Result) overview(media human.Medium) []human.Section {
+	var marks footnotes
+	var parts []*human.Table
+	var names []human.Line
+	l := r.sideBySide(media)
+	if l == nil {
+		parts = append(parts, r.byMetric(media, &marks))
+	} else {
+		parts = r.bySystem(*l, &marks)
+		if l.shortNames {
+			_, names = tables.ShortNames(r.journal.Systems)
+		}
+	}
+	sections := lists.Map(parts, func(t *human.Table) human.Section { return human.Section{Only: media, Role: human.Answer, Table: t} })
+	sections[0].Lead = r.conditions()
+	sections[len(sections)-1].Notes = slices.Concat(names, marks.Lines(), human.Say(r.legend(l)...))
+	return sections
+}
+
+// legend explains the columns of the overview. l is nil if that has a row for each point.
+func (r *Result) legend(l *layout) (notes []string) {
+	first := "the first row"
+	if len(r.Varied) > 1 || (l == nil && len(r.Curves) > 1) {
 		first += " of its curve"
 	}
-	var marks footnotes
-	t := table(&marks).WithoutEmpty()
-	notes := marks.lines()
-	hasRatios := r.has(func(p Point) bool { return p.overFirst != nil })
-	if hasRatios && r.Rounds < compare.MinRuns {
-		notes = append(notes, fmt.Sprintf("× is the ratio to %s; ~: untested, which needs --runs %d", first, compare.MinRuns))
-	} else if hasRatios {
-		notes = append(notes, "× is the ratio to "+first+"; with ~, chance may explain it")
+	var compared []string
+	if len(r.journal.Systems) > 1 {
+		compared = append(compared, "change: against the first system")
+	}
+	if (l == nil || l.ratios) && r.has(func(p Point) bool { return p.overFirst != nil }) {
+		compared = append(compared, "× is the ratio to "+first)
+	}
+	if len(compared) > 0 {
+		chance := "; with ~, chance may explain it"
+		if r.Rounds < compare.MinRuns {
+			chance = fmt.Sprintf("; ~: untested, which needs --runs %d", compare.MinRuns)
+		}
+		notes = append(notes, strings.Join(compared, "; ")+chance)
 	}
 	if r.scales() && r.has(func(p Point) bool { return p.Efficiency != nil }) {
 		notes = append(notes, "efficiency: throughput per core, as a share of that in "+first)
@@ -56,7 +81,7 @@ func (r *Result) overview() human.Section {
 	if len(r.journal.Systems) == 1 && !r.hasFigure(migration) && !r.scales() {
 		notes = append(notes, "no slot migrated: add --migrate 100, with --nodes 2 or more")
 	}
-	return human.Section{Role: human.Answer, Lead: r.conditions(), Table: t, Notes: human.Say(notes...)}
+	return notes
 }
 
 // conditions says on which CPUs the sweep ran, and whether it had fewer keys than its workload.
@@ -112,63 +137,43 @@ func (r *Result) sheet() human.Section {
 }
 
 // byMetric returns a row for each point. The point has one column, so that each part of a folded table makes sense.
-func (r *Result) byMetric(marks *footnotes) *human.Table {
+func (r *Result) byMetric(media human.Medium, marks *footnotes) *human.Table {
 	metrics := r.columns()
-	heads := []string{r.label("system", lists.Map(r.Varied, func(s Setting) string { return s.Name })...)}
+	heads := []string{r.label("system", r.settingNames())}
 	for _, metric := range metrics {
-		if heads = append(heads, r.titleOf(metric)); metric == r.Metric {
-			heads = append(heads, r.ratioHead())
+		switch {
+		case metric == r.Metric:
+			heads = append(heads, r.titleOf(metric), r.ratioHead(), changeHead)
+		case metric == busiestCPU && media == human.OnTerminal:
+			heads = append(heads, busiestHead)
+		default:
+			heads = append(heads, r.titleOf(metric))
 		}
 	}
 	t := human.NewTable(heads...).Numbers(0)
 	for _, c := range r.Curves {
 		for i, p := range c.Points {
-			row := []string{r.label(c.System, p.Value, c.Second)}
+			row := []string{r.label(c.System, r.valuesOf(&p))}
 			for _, metric := range metrics {
-				row = append(row, r.cells(&c, i, metric, marks)...)
+				if metric == r.Metric {
+					row = append(row, r.primaryCells(&c, i, true, marks)...)
+				} else {
+					row = append(row, p.cell(metric, marks))
+				}
 			}
 			t.Add(row...)
 		}
 	}
-	return t
+	return t.WithoutEmpty()
 }
 
 // label joins what tells the points apart.
-func (r *Result) label(system string, values ...string) string {
-	text := strings.Join(values[:len(r.Varied)], ", ")
+func (r *Result) label(system string, values []string) string {
+	text := strings.Join(values, ", ")
 	if len(r.journal.Systems) > 1 {
 		return system + ", " + text
 	}
 	return text
-}
-
-// bySystem returns a row for each value of the first setting, and for each curve its primary metric,
-// a ratio, the skew and the CPUs of the busiest node.
-func (r *Result) bySystem(marks *footnotes) *human.Table {
-	heads := []string{r.Varied[0].Name}
-	for _, c := range r.Curves {
-		heads = append(heads, c.Name, cmp.Or(r.ratioHead(), "ratio"), skew)
-		if r.showsBusiest() {
-			heads = append(heads, "CPUs")
-		}
-	}
-	t := human.NewTable(heads...).Numbers(0)
-	for i, value := range r.Varied[0].Values {
-		row := []string{value}
-		for _, c := range r.Curves {
-			row = append(row, r.cells(&c, i, r.Metric, marks)...)
-			if r.Metric == skew {
-				row = append(row, "")
-			} else {
-				row = append(row, r.cells(&c, i, skew, marks)...)
-			}
-			if r.showsBusiest() {
-				row = append(row, r.cells(&c, i, busiestCPU, marks)...)
-			}
-		}
-		t.Add(row...)
-	}
-	return t
 }
 
 func (r *Result) ratioHead() string {
@@ -178,21 +183,29 @@ func (r *Result) ratioHead() string {
 	return ""
 }
 
-// cells returns a metric of a point with its mark. The primary one has a second cell, for its
-// efficiency or its ratio to the first point.
-func (r *Result) cells(c *Curve, i int, metric string, marks *footnotes) []string {
-	f, limit := c.Points[i].inCell(metric, metric == r.Metric)
+// primaryCells returns the primary metric of a point with its mark, its efficiency or its ratio
+// to the first point, and its change.
+func (r *Result) primaryCells(c *Curve, i int, withRatio bool, marks *footnotes) []string {
+	var ratio string
+	if r.scales() {
+		ratio = r.efficiencyCell(c, i)
+	} else if withRatio {
+		ratio = c.Points[i].overFirst.factor()
+	}
+	f, limit := c.Points[i].inCell(r.Metric, true)
+	return []string{f.String() + marks.of(limit), ratio, r.changeCell(c, i)}
+}
+
+// cell returns any other metric of a point with its mark.
+func (p *Point) cell(metric string, marks *footnotes) string {
+	f, limit := p.inCell(metric, false)
 	switch text := f.String() + marks.of(limit); {
-	case metric == r.Metric && r.scales():
-		return []string{text, r.efficiencyCell(c, i)}
-	case metric == r.Metric:
-		return []string{text, c.Points[i].overFirst.factor()}
 	case !f.Known:
-		return []string{""}
+		return ""
 	case f.Metric != metric:
-		return []string{"max " + text}
+		return "max " + text
 	default:
-		return []string{text}
+		return text
 	}
 }
 
@@ -204,6 +217,9 @@ func (p *Point) inCell(metric string, isPrimary bool) (f assess.Figure, limit st
 	}
 	if isPrimary {
 		return f, p.LimitedBy
+	}
+	if metric == "memory" && f.Known && f.Doubt() == nil && !p.sample.Target.Launched {
+		return f, ByHistory
 	}
 	return f, lists.ValueOr(f.Doubt(), assess.Caveat{}).Cause
 }

@@ -19,16 +19,17 @@ import (
 // overviews returns the first table for each medium. A report that may be forwarded begins with
 // the load, whereas a terminal needs the room for the chart.
 func (r *Result) overviews() []human.Section {
-	screen := r.overview()
-	screen.Only = human.OnTerminal
-	forwarded := screen
-	forwarded.Only = human.OffTerminal
-	forwarded.Lead = append(human.Say(r.sharedLoad()), screen.Lead...)
-	return []human.Section{screen, forwarded}
+	forwarded := r.overview(human.OffTerminal)
+	forwarded[0].Lead = append(human.Say(r.sharedLoad()), forwarded[0].Lead...)
+	return append(r.overview(human.OnTerminal), forwarded...)
 }
 
 // publishedMetrics returns the columns of publishedSection.
-func publishedMetrics() []string { return append([]string{throughput}, assess.Published...) }
+func (r *Result) publishedMetrics() []string {
+	return lists.Where(append([]string{throughput}, assess.Published...), func(metric string) bool {
+		return metric != usedMemory || r.has(func(p Point) bool { return assess.Named(metric).MattersFor(p.runs) })
+	})
+}
 
 // publishedSection returns a row for each point, with the same metrics whatever the sweep is about.
 func (r *Result) publishedSection(media human.Medium) human.Section {
@@ -37,12 +38,13 @@ func (r *Result) publishedSection(media human.Medium) human.Section {
 	if media == human.OnTerminal && len(r.journal.Systems) > 1 {
 		short, notes = tables.ShortNames(r.journal.Systems)
 	}
-	point := r.label("system", lists.Map(r.Varied, func(s Setting) string { return s.Name })...)
-	t := human.NewTable(append([]string{point}, publishedMetrics()...)...).Numbers(0)
+	point := r.label("system", r.settingNames())
+	metrics := r.publishedMetrics()
+	t := human.NewTable(append([]string{point}, metrics...)...).Numbers(0)
 	var marks footnotes
 	for _, p := range r.points() {
-		row := []string{r.label(cmp.Or(short[p.curve.System], p.curve.System), p.Value, p.curve.Second)}
-		for _, metric := range publishedMetrics() {
+		row := []string{r.label(cmp.Or(short[p.curve.System], p.curve.System), r.valuesOf(&p))}
+		for _, metric := range metrics {
 			row = append(row, r.publishedText(&p, metric, &marks))
 		}
 		t.Add(row...)
@@ -95,14 +97,8 @@ func (r *Result) supplement(sheet tables.Sheet) {
 
 // systems returns the points for the rows by command.
 func (r *Result) systems(name func(Point) string) []bycommand.System {
-	second := ""
-	if len(r.Varied) > 1 {
-		second = r.Varied[1].Name
-	}
 	return lists.Map(r.points(), func(p Point) bycommand.System {
-		settings := human.Text("setting", r.Varied[0].Name).With("setting_value", p.Value).
-			With("second_setting", second).With("second_value", p.curve.Second)
-		return bycommand.System{Name: name(p), Runs: p.runs, Pooled: true, Figure: p.figure, Fields: settings.Fields}
+		return bycommand.System{Name: name(p), Runs: p.runs, Pooled: true, Figure: p.figure, Fields: r.settingFields(&p)}
 	})
 }
 

@@ -79,7 +79,7 @@ func (r *Result) CSV(w io.Writer) error {
 func (r *Result) csvRow(p Point) []human.Field {
 	row := human.Text("system", p.curve.System)
 	for i, s := range r.Varied {
-		row = row.With(s.Name, []string{p.Value, p.curve.Second}[i])
+		row = row.With(s.Name, r.valuesOf(&p)[i])
 	}
 	row = row.With("product", p.Product).With("runs", len(p.Runs)).With("verdict", p.Verdict).With("limited_by", p.LimitedBy)
 	for _, m := range r.metrics() {
@@ -113,25 +113,37 @@ const summaryColumns = `time target product version name workload setting settin
 	throughput_outside_ops_per_s throughput_during_ops_per_s skew_after_ratio thread_skew_ratio ops_per_cpu_s p99_delivery_us p99_undisturbed_us
 	mean_us p999_us ` + tables.LoadColumns
 
+// columnBeforeThird is the column that those of the third setting follow, so that no new metric moves them.
+const columnBeforeThird = "memory_used_bytes"
+
 // summaryRow returns the row of a point in csv-summary.
 func (r *Result) summaryRow(p *Point) []human.Field {
 	throughputLow, throughputHigh := tables.Bounds(p.Figures[throughput].Interval)
 	p99Low, p99High := tables.Bounds(p.Figures[p99].Interval)
 	row := tables.SystemCell("", r.Started, p.target, p.Product).With("name", p.curve.System).With("workload", r.Workload).
-		With("setting", r.Varied[0].Name).With("setting_value", p.Value).With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).
+		With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).
 		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
 		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("limited_by", p.LimitedBy).With("verdict", p.Verdict).
 		With("step_ratio", p.Step.number()).With("change_ratio", p.Against.number()).With("efficiency_ratio", p.Efficiency.number()).
 		With("connections", tables.If(p.Connections > 0, p.Connections)).With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
 		With("ceiling_ops_per_s", p.Ceiling).With("ceiling_efficiency_ratio", p.CeilingEfficiency).With("stopped_by", p.curve.StoppedBy).
 		With("seeds", tables.If(p.Seeds > 0, p.Seeds)).With("errors_share", p.estimate(errorShare).number())
-	if len(r.Varied) > 1 {
-		row = row.With("second_setting", r.Varied[1].Name).With("second_value", p.curve.Second)
-	}
+	row.Fields = append(row.Fields, r.settingFields(p)...)
 	row = tables.WithFigures(tables.WithNotices(row, r.allNotices()), p.figure, migrated(*p))
 	row.Fields = append(row.Fields, sent.Fields(p.load())...)
 	primary := human.Field{Name: "value", Value: p.estimate(r.Metric).number(), Bound: p.figure(r.Metric).Bound()}
-	return tables.Select(summaryColumns, append(row.Fields, primary))
+	selected := tables.Select(summaryColumns, append(row.Fields, primary))
+	at := slices.IndexFunc(selected, func(f human.Field) bool { return f.Name == columnBeforeThird })
+	return slices.Insert(selected, at+1, *human.FieldNamed(row.Fields, "third_setting"), *human.FieldNamed(row.Fields, "third_value"))
+}
+
+// settingFields returns the name and the value of each setting. They are empty for one that the sweep lacks.
+func (r *Result) settingFields(p *Point) []human.Field {
+	var names [MaxSettings]string
+	copy(names[:], r.settingNames())
+	return human.Text("setting", names[0]).With("setting_value", p.Value).
+		With("second_setting", names[1]).With("second_value", p.curve.Second).
+		With("third_setting", names[2]).With("third_value", p.curve.Third).Fields
 }
 
 // estimate returns a metric of a point, or nil.

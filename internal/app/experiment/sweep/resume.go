@@ -98,7 +98,7 @@ func (e *Experiment) identity() (string, error) {
 	asked := []any{e.Varied, e.Turn}
 	grid := journal{Systems: e.Systems, Varied: e.Varied}
 	for _, at := range grid.places() {
-		o, err := e.Options(at.system, grid.values(at))
+		o, err := e.Options(at.system, grid.values(at), false)
 		if err != nil {
 			return "", err
 		}

@@ -1,5 +1,5 @@
-// Package sweep is the experiment that measures systems under several values of one
-// or two settings, and says how a metric depends on them.
+// Package sweep is the experiment that measures systems under several values of up to
+// three settings, and says how a metric depends on them.
 //
 //	systems × values ──▶ points ──rounds──▶ runs ──analyse──▶ Result ──▶ answer, curves
 //
@@ -46,7 +46,7 @@ const (
 
 // The limits of a sweep.
 const (
-	MaxSettings = 2
+	MaxSettings = 3
 	MaxPoints   = 256
 	MaxRounds   = 100
 	// More points or servers than these are not launched at the same time.
@@ -58,8 +58,10 @@ const (
 type Experiment struct {
 	Systems []string  // their names
 	Varied  []Setting // the first is the x axis
-	// Options returns the run of a system, given a value for each varied setting.
-	Options func(system int, values []string) (run.Options, error)
+	// Options returns the run of a system, given a value for each varied setting. besideReplicas is
+	// as in system.Options.
+	Options func(system int, values []string, besideReplicas bool) (run.Options, error)
+	Out     string // the folder that the user has named, which may hold the sweep's beginning; or ""
 	Rounds  int
 	Turn    *time.Duration  // nil: DefaultTurn, or whatever suits the points; 0: whole runs
 	Primary *compare.Metric // nil: throughput of closed loops, p99 of open ones
@@ -84,13 +86,9 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 	if err := e.check(); err != nil {
 		return "", err
 	}
-	e.plan = journal{Schema: schema, Systems: e.Systems, Varied: e.Varied, Rounds: e.Rounds}
-	for _, at := range e.plan.places() {
-		p := &point{Side: versus.Side{Name: e.plan.name(at)}}
-		if p.Options, err = e.Options(at.system, e.plan.values(at)); err != nil {
-			return "", app.Usagef("%s: %w", p.Name, err)
-		}
-		e.points = append(e.points, p)
+	e.plan = journal{Schema: schema, Systems: e.Systems, Varied: e.Varied, Rounds: e.Rounds, Defaults: defaultsFor(e.Out)}
+	if err := e.choosePoints(); err != nil {
+		return "", err
 	}
 	sides := lists.Map(e.points, func(p *point) *versus.Side { return &p.Side })
 	versus.Align(sides, true)
@@ -120,11 +118,14 @@ func (e *Experiment) check() error {
 	case len(e.Varied) == 0:
 		return app.Usagef("sweep wants a setting and its values, as in --vary pipeline=1,4,16,64")
 	case len(e.Varied) > MaxSettings:
-		return app.Usagef("--vary is given %d times: want one or two settings at a time", len(e.Varied))
-	case len(e.Varied) == MaxSettings && e.Varied[0].Name == e.Varied[1].Name:
-		return app.Usagef("--vary %s is given twice: list all its values at once", e.Varied[0].Name)
+		return app.Usagef("--vary is given %d times: want at most three settings at a time", len(e.Varied))
 	case e.Rounds < 1 || e.Rounds > MaxRounds:
 		return app.Usagef("--runs %d: want 1 to %d; intervals need %d", e.Rounds, MaxRounds, compare.MinRuns)
+	}
+	for _, same := range lists.GroupBy(e.Varied, func(s Setting) string { return s.Name }) {
+		if len(same) > 1 {
+			return app.Usagef("--vary %s is given twice: list all its values at once", same[0].Name)
+		}
 	}
 	if points := pointCount(e.Systems, e.Varied); points > MaxPoints {
 		return app.Usagef("the sweep has %d points, more than %d: leave out values or systems", points, MaxPoints)
@@ -139,24 +140,6 @@ func (p *point) prepare(runner *run.Runner) (err error) {
 	}
 	if p.setup.ProbesRate() {
 		return app.Usagef("an open loop needs --rate, so that all points get the same load")
-	}
-	return nil
-}
-
-// chooseDuration gives one duration to all loads that have no length of their own.
-func (e *Experiment) chooseDuration(runner *run.Runner) error {
-	duration := DefaultDuration
-	for _, p := range e.points {
-		duration = max(duration, (DefaultWaits * p.setup.Plan.Wait.Mean()).Round(time.Second))
-	}
-	for _, p := range e.points {
-		if p.Options.Duration != 0 || !p.isSteady() {
-			continue
-		}
-		p.Options.Duration = duration
-		if err := p.prepare(runner); err != nil {
-			return fmt.Errorf("%s: %w", p.Name, err)
-		}
 	}
 	return nil
 }
@@ -272,7 +255,7 @@ func (e *Experiment) roundLength(inTurns bool) (length time.Duration) {
 		}
 		length += time.Duration(p.servers()) * serverLaunch
 		around := p.besidesLoad
-		if p.servers() >= 2 {
+		if p.servers() >= 2 && !p.setup.System.LaunchesStandalone() {
 			around += clusterLaunch
 		}
 		if inTurns {

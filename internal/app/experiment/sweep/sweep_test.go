@@ -18,7 +18,7 @@ import (
 
 // planted describes simulated runs with known throughputs.
 type planted struct {
-	vary    string
+	vary    string      // the settings, separated by semicolons
 	rates   [][]float64 // by system and value
 	scatter float64     // of a run; all runs of a round also share a drift of 20 %
 	rounds  int
@@ -27,13 +27,17 @@ type planted struct {
 
 func (p planted) analyse(t *testing.T, seed uint64) *Result {
 	t.Helper()
-	setting, err := ParseSetting(p.vary)
-	if err != nil {
-		t.Fatal(err)
+	var varied []Setting
+	for text := range strings.SplitSeq(p.vary, ";") {
+		setting, err := ParseSetting(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		varied = append(varied, setting)
 	}
 	rates := slices.Concat(p.rates...)
 	j := &journal{
-		Systems: []string{"a", "b"}[:len(p.rates)], Varied: []Setting{setting}, Metric: throughput,
+		Systems: []string{"a", "b", "c"}[:len(p.rates)], Varied: varied, Metric: throughput,
 		Rounds: DefaultRounds, Runs: slices.Repeat([]int{p.rounds}, len(rates)),
 	}
 	random := rand.New(rand.NewPCG(seed, 1))
