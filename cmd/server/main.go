@@ -1,4 +1,4 @@
-// Command server is one node of the reference cluster, with redis-server's
+// Command server is one node of the built-in server, with redis-server's
 // command line.
 package main
 
@@ -65,8 +65,8 @@ func isForShell(argument string) bool {
 func describe(argument string) *cobra.Command {
 	root := &cobra.Command{
 		Use:   shell.Program("server") + " [FILE] [--OPTION VALUE ...]",
-		Short: "Run one node of the reference cluster",
-		Long: `One node of slotbench's reference cluster, with redis-server's options. FILE is a
+		Short: "Run one node of the built-in server",
+		Long: `One node of slotbench's built-in server, with redis-server's options. FILE is a
 configuration file like redis.conf (-: standard input); options take precedence. Unless told otherwise it keeps no data on disk. It prints "ready addr=HOST:PORT pid=N" when it accepts
 connections.`,
 		DisableFlagsInUseLine: true,

@@ -255,7 +255,7 @@ Every option. They are those of redis-server, and override FILE.
 	}
 	fmt.Fprintf(w, `Usage: %s [FILE] [--OPTION VALUE ...]
 
-One node of the reference cluster, with redis-server's options. FILE is a
+One node of the built-in server, with redis-server's options. FILE is a
 configuration file like redis.conf; - is standard input. Options override it.
 
   %[1]s                                    # a single node on port 6379
