@@ -78,10 +78,14 @@ func (m *Mix) asSteps() []Step {
 	if len(m.Steps) > 0 {
 		return slices.Clone(m.Steps)
 	}
-	return []Step{{
+	only := Step{
 		Command: m.Command, Keys: m.Keys, TTL: m.TTL, Start: m.Start, End: m.End, By: m.By,
-		Count: m.Count, Expect: m.Expect, Outcomes: m.Outcomes, Misses: m.Misses,
-	}}
+		Count: m.Count, Expect: m.Expect, Misses: m.Misses,
+	}
+	if len(m.Outcomes) > 0 {
+		only.Outcomes = new(m.Outcomes)
+	}
+	return []Step{only}
 }
 
 // withTTLs returns an operation in which each command has its time to live. A write that

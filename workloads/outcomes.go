@@ -22,6 +22,8 @@ const otherOutcome = "other"
 // The last name of each is "other". Operations without outcomes are absent.
 func (w *Workload) Outcomes() map[int][]string { return w.outcomes }
 
+func (s *Step) outcomes() []NamedReply { return lists.ValueOr(s.Outcomes, nil) }
+
 func namesOfOutcomes(outcomes []NamedReply) []string {
 	return lists.Map(outcomes, func(o NamedReply) string { return o.Name })
 }

@@ -132,3 +132,6 @@ func FuzzOutcomes(f *testing.F) {
 		}
 	})
 }
+
+// Programs may use a Step as the key of a map, so no field of it may be a slice.
+var _ map[Step]bool

@@ -45,9 +45,9 @@ func validateNamedReply(f *Faults, at, reply string) {
 func validateOperationOutcomes(f *Faults, at string, m *Mix) {
 	validateOutcomes(f, at, m.Outcomes)
 	for i := range m.Steps {
-		validateOutcomes(f, fmt.Sprintf("%s.steps[%d]", at, i), m.Steps[i].Outcomes)
+		validateOutcomes(f, fmt.Sprintf("%s.steps[%d]", at, i), m.Steps[i].outcomes())
 	}
-	counted := lists.Where(m.Steps, func(s Step) bool { return len(s.Outcomes) > 0 })
+	counted := lists.Where(m.Steps, func(s Step) bool { return len(s.outcomes()) > 0 })
 	f.addIf(m.Transaction && len(counted) > 1, at+".steps", "are one transaction, which has one outcome; give outcomes to only one of them")
 }
 

@@ -268,8 +268,8 @@ type Step struct {
 	By      int64  `yaml:"by,omitempty" json:"by,omitempty"`
 	Count   string `yaml:"count,omitempty" json:"count,omitempty"`
 	Expect  string `yaml:"expect,omitempty" json:"expect,omitempty"`
-	// Outcomes names replies, which the report counts.
-	Outcomes []NamedReply `yaml:"outcomes,omitempty" json:"outcomes,omitempty"`
+	// Outcomes names replies, which the report counts. It is a pointer so that steps can be compared with ==.
+	Outcomes *[]NamedReply `yaml:"outcomes,omitempty" json:"outcomes,omitempty"`
 
 	Misses float64 `yaml:"misses,omitempty" json:"misses,omitempty"`
 }
@@ -278,7 +278,7 @@ type Step struct {
 func (s *Step) mix() Mix {
 	return Mix{
 		Command: s.Command, Keys: s.Keys, TTL: s.TTL, Start: s.Start, End: s.End, By: s.By,
-		Count: s.Count, Expect: s.Expect, Outcomes: s.Outcomes, Misses: s.Misses,
+		Count: s.Count, Expect: s.Expect, Outcomes: s.outcomes(), Misses: s.Misses,
 	}
 }
 
