@@ -65,11 +65,15 @@ func TestOutcomesNeedTheDefaultDriver(t *testing.T) {
 	}
 }
 
-func TestOutcomesNeedWholeRuns(t *testing.T) {
-	file := fileWithLines(t, "{command: INCR n, outcomes: {first: 1}}")
-	p := start(t, "sweep", "--vary", "rate=100,200", "--turns", "50ms", "--runs", "1", "--duration", "1s", "-w", file)
-	p.expectExit(exitUsage)
-	if !strings.Contains(p.stderr.String(), "would change the outcomes") {
-		t.Errorf("the refusal is %s", &p.stderr)
+func TestOutcomesAndClocksNeedWholeRuns(t *testing.T) {
+	for line, reason := range map[string]string{
+		"{command: INCR n, outcomes: {first: 1}}": "would change the outcomes",
+		"{command: 'SET n {now:ms}'}":             "the clock in the commands",
+	} {
+		p := start(t, "sweep", "--vary", "rate=100,200", "--turns", "50ms", "--runs", "1", "--duration", "1s", "-w", fileWithLines(t, line))
+		p.expectExit(exitUsage)
+		if !strings.Contains(p.stderr.String(), reason) {
+			t.Errorf("%s: the refusal is %s", line, &p.stderr)
+		}
 	}
 }

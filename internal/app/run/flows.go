@@ -73,7 +73,7 @@ func (s *Setup) replacesWaitTime() string {
 	return s.openLoopFlag()
 }
 
-// WhyNoTurns says why waits, iterations or outcomes keep the load from being sent in time slices, or returns "".
+// WhyNoTurns says why waits, iterations, outcomes or a clock keep the load from being sent in time slices, or returns "".
 func (s *Setup) WhyNoTurns() string {
 	switch {
 	case s.Plan.Wait.IsSet():
@@ -82,6 +82,8 @@ func (s *Setup) WhyNoTurns() string {
 		return "iterations do not fit into time slices"
 	case len(s.Plan.Workload.Outcomes()) > 0: // locks expire and limiters refill while another system has its turn
 		return "the pauses between time slices would change the outcomes"
+	case s.Plan.Workload.ReadsClock(): // a sliding window would hold only the requests of one system's turns
+		return "the clock in the commands would run on between time slices"
 	}
 	return ""
 }
