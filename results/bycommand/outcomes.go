@@ -1,10 +1,8 @@
 package bycommand
 
 import (
-	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
-	"slotbench/results"
-	"slotbench/results/tables"
+	"slotbench/results/combine"
 )
 
 // OutcomesName is the name of the table of outcomes, and the ID of its section.
@@ -19,18 +17,9 @@ func Outcomes(systems []System) human.Section {
 		if s.Name != "" {
 			system = human.Text("system", s.Name)
 		}
-		var all []results.OutcomeCount
-		for _, rec := range s.Runs {
-			all = append(all, rec.Totals.Outcomes...)
-		}
-		for _, command := range lists.GroupBy(all, func(o results.OutcomeCount) string { return o.Operation }) {
-			total := repliesOf(command)
-			for _, runs := range lists.GroupBy(command, func(o results.OutcomeCount) string { return o.Name }) {
-				replies := repliesOf(runs)
-				share := tables.If(total > 0, float64(replies)/float64(total))
-				t.Put(system, human.Text("command", runs[0].Operation), human.Text("outcome", runs[0].Name),
-					human.Value("replies", replies, human.Count), human.OptionalValue("share", share, human.Percent))
-			}
+		for _, o := range combine.Outcomes(s.Runs) {
+			t.Put(system, human.Text("command", o.Operation), human.Text("outcome", o.Name),
+				human.Value("replies", o.Count, human.Count), human.OptionalValue("share", o.Share, human.Percent))
 		}
 	}
 	if len(t.Rows) == 0 {
@@ -42,8 +31,4 @@ func Outcomes(systems []System) human.Section {
 		section.Role = human.Answer
 	}
 	return section
-}
-
-func repliesOf(outcomes []results.OutcomeCount) int64 {
-	return lists.SumOf(outcomes, func(o results.OutcomeCount) int64 { return o.Count })
 }

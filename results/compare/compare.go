@@ -118,6 +118,8 @@ type Summary struct {
 	Pipeline   int     `json:"pipeline,omitempty"`
 	Keys       int64   `json:"keys,omitempty"`
 	ValueBytes float64 `json:"value_bytes,omitempty"`
+	// Outcomes holds the named replies of all runs together.
+	Outcomes []results.OutcomeCount `json:"outcomes,omitempty"`
 
 	runs     []Run
 	assessed assess.Runs
@@ -308,6 +310,7 @@ func summarise(side Side) (Summary, error) {
 	}
 	s.RunCounts = assess.Counts(s.Records())
 	s.PauseResolution = lists.MedianOf(s.Records(), assess.PauseResolution)
+	s.Outcomes = combine.Outcomes(s.Records())
 	rec := s.runs[0].Record
 	s.Target = rec.Config.Target
 	s.Pipeline = rec.Config.Pipeline

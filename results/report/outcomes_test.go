@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"slotbench/results"
 	"slotbench/results/bycommand"
+	"slotbench/results/compare"
 )
 
 func withOutcomes(allowed, other int64) *results.Record {
@@ -46,6 +48,14 @@ func TestOutcomesOfRunsAreAddedUp(t *testing.T) {
 	rows := bycommand.Outcomes([]bycommand.System{{Name: "A", Runs: runs}, {Name: "B", Runs: runs[:1]}}).Table.Rows
 	if !slices.Equal(rows[1], []string{"A", "take", "other", "900", "90.0 %"}) || rows[4][4] != "10.0 %" || strings.Contains(rows[2][4], "%") {
 		t.Errorf("the rows are %q", rows)
+	}
+	runs[1].Started = runs[0].Started.Add(time.Hour)
+	c, err := compare.Compare([]compare.Side{{Name: "A", Runs: []compare.Run{{Record: runs[0]}, {Record: runs[1]}}}}, compare.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := c.Sides[0].Outcomes; len(got) != 3 || got[1].Count != 900 || *got[1].Share != 0.9 {
+		t.Errorf("the comparison's JSON has the outcomes %+v", got)
 	}
 }
 
