@@ -34,6 +34,9 @@ are expanded. A single folder may be one that "versus" wrote, or any folder of
 runs, which are then grouped by configuration and system. Three or more single
 runs without -- are grouped in the same way.
 
+If the folders hold several tests, such as those of redis-benchmark or the
+points of a sweep, each gets a row, the worst first. Gates must hold in each.
+
 The comparison counts runs, not requests: intervals come from a bootstrap over
 runs, and below 5 runs of each nothing is claimed. One primary metric decides
 the conclusion (response p99 of an open loop, throughput of a closed loop, or
@@ -78,19 +81,10 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 	if err := cmp.Or(o.refuseSystems(cmd, args), o.parseComparison(o.format, true)); err != nil {
 		return err
 	}
-	sides, err := versus.ReadSides(args, cmd.ArgsLenAtDash())
+	found, err := versus.CompareStored(args, cmd.ArgsLenAtDash(), o.names, o.metric, o.gates)
 	if err != nil {
 		return err
 	}
-	if err := versus.RenameSides(sides, o.names); err != nil {
-		return err
-	}
-	c, err := compare.Compare(sides, compare.Options{Primary: o.metric})
-	if err != nil {
-		return app.Usage(err)
-	}
-	c.Gates = c.Judge(o.gates)
-	found := &versus.Report{Comparison: c, Sides: sides}
 	if o.screenRows > 0 {
 		err = found.WriteSummary(o.stdout, o.screenOptions(""))
 	} else {
@@ -99,7 +93,7 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return o.enforceCompared(o.program, o.format, c.Gates)
+	return o.enforceCompared(o.program, o.format, found.Comparison.Gates)
 }
 
 // comparisonOptions holds the flags of all commands that compare sides.

@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/compat"
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/results"
 )
@@ -76,6 +77,7 @@ func newRedisBenchmark(p *program) *cobra.Command {
 			"their meanings and defaults. The options below are loadgen's own, and follow --.\n" + foreignHelp,
 		Example: `  loadgen redis-benchmark -h 127.0.0.1 -p 6379 -t set,get -r 100000 -P 16 -q
   loadgen redis-benchmark -r 10000 lpush mylist __rand_int__ -- --allow-data
+  loadgen redis-benchmark -p 6379 -- --vs 127.0.0.1:6380 --format markdown
   loadgen valkey-benchmark -t set --rps 20000 --duration 10 --print`,
 	}, func(name string, args []string) (*compat.Translation, error) {
 		return compat.Benchmark(name, args, os.Stdin, time.Now())
@@ -174,7 +176,15 @@ func (o *compatCommand) runLine(cmd *cobra.Command, args []string) error {
 		o.runner.Progress = &realtimeProgress{Progress: o.runner.Progress, w: o.stderr, every: o.line.Realtime}
 	}
 	cmd.SetContext(await.Patiently(cmd.Context(), o.options.Client.Timeout))
-	return o.runAll(cmd)
+	return o.explainPassword(o.runAll(cmd))
+}
+
+// explainPassword says why a system of --vs wants a password although the line has one. It returns other errors unchanged.
+func (o *compatCommand) explainPassword(err error) error {
+	if len(o.versus) == 0 || o.line.Server.Password == "" || !endpoint.WantsPassword(err) {
+		return err
+	}
+	return fmt.Errorf("%w. The line's password is sent only to the line's own server: give the other as in --vs 'HOST:PORT --password-file FILE'", err)
 }
 
 // applyLine sets the flags that the line stands for, unless the user has given them

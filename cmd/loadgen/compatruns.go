@@ -99,6 +99,7 @@ const ballastBytes = 32 << 20
 func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 	original := &o.line.Output
 	compares := o.several(cmd.Flags().Changed)
+	original.Quiet = original.Quiet && !compares // the table is as short as the output of -q
 	if original.Wanted() && (compares || o.format != "") {
 		return app.Usagef("the line asks for output in the form of %s, which --vs, --runs and --format replace: leave one of them out", o.line.Program)
 	}
@@ -122,15 +123,23 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 	if series {
 		defer runtime.KeepAlive(make([]byte, ballastBytes))
 	}
+	if compares {
+		o.suite = o.newSuite(base, specs)
+	}
+	progress := o.runner.Progress
 	var gates error
 	for i := 0; err == nil && (i < len(specs) || (o.line.Forever && !o.dryRun)); i++ {
 		title := o.line.Runs[i%len(specs)].Title
 		o.options.Given = o.line.InPass(specs[i%len(specs)], i/len(specs))
 		if series {
-			o.out = filepath.Join(base, fmt.Sprintf("%02d-%s", i+1, rundir.FileName(strings.TrimPrefix(o.options.Given.Name, o.line.Program+"-"))))
-			o.progress.BeginRun(live.Series{Count: fmt.Sprintf("test %d of %d", i%len(specs)+1, len(specs)), Name: human.Clean(title)})
+			o.out = filepath.Join(base, o.testFolder(i, o.options.Given))
+			count := fmt.Sprintf("test %d of %d", i%len(specs)+1, len(specs))
+			o.progress.BeginRun(live.Series{Count: count, Name: human.Clean(title)})
+			if o.suite.printsTable() {
+				o.runner.Progress = testProgress{progress, count}
+			}
 		}
-		if compares && series && o.format == "" {
+		if compares && series && o.format == "" && !o.suite.printsTable() {
 			fmt.Fprintf(o.stdout, "\n%s\n", human.Clean(title))
 		}
 		if o.format == "" {
@@ -144,6 +153,9 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 		if err = o.run(cmd); errors.As(err, new(gate.Failure)) {
 			gates, err = cmp.Or(gates, err), nil
 		}
+	}
+	if o.suite != nil && o.suite.hasResult {
+		return cmp.Or(err, o.concludeSuite())
 	}
 	if len(o.records) > 0 && series {
 		if o.line.Program == compat.MemtierProgram {

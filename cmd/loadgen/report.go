@@ -72,11 +72,15 @@ func newReport(p *program) *cobra.Command {
 			}
 			rows := p.screenRows
 			p.screenRows = 0 // summaries name this command for the whole report
+			collects := (format == output.CSVSummary || format == "csv-"+tables.SheetName) && !files
+			if collects {
+				args = slices.Concat(lists.Map(args, testFolders)...)
+			}
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
 				return reportExperiment(p, reader, args[0], format, files)
 			}
 			table, _ := strings.CutPrefix(format, "csv-")
-			if (format == output.CSVSummary || format == "csv-"+tables.SheetName) && !files && slices.ContainsFunc(args, versus.Reader.Holds) {
+			if collects && slices.ContainsFunc(args, versus.Reader.Holds) {
 				return reportSystems(p, args, table)
 			}
 			args = withoutExperiments(p, args)
@@ -118,13 +122,39 @@ func reportedPaths(p *program, args []string) (paths []string, err error) {
 		return []string{latest}, nil
 	}
 	for _, path := range args {
-		below := rundir.Below(path, holdsResult)
+		below := resultsIn(path)
 		if holdsResult(path) || len(below) == 0 {
 			return args, nil
 		}
 		paths = append(paths, below...)
 	}
+	for _, path := range args {
+		for _, left := range rundir.Below(path, func(dir string) bool { return holdsResults(dir) && !slices.Contains(paths, dir) }) {
+			p.progress.Note(human.Clean(left) + " is a folder of runs, and is left out: name it for its report")
+		}
+	}
 	return paths, nil
+}
+
+// resultsIn returns the runs and experiments in a folder. Suites count only if it has nothing else.
+func resultsIn(dir string) []string {
+	all := rundir.Below(dir, holdsResult)
+	if others := lists.Where(all, func(path string) bool { return !versus.SuiteReader.Holds(path) }); len(others) > 0 {
+		return others
+	}
+	return all
+}
+
+// holdsResults reports whether a folder has runs or experiments in its subfolders.
+func holdsResults(dir string) bool { return len(rundir.Below(dir, holdsResult)) > 0 }
+
+// testFolders returns the comparisons of a suite, or else the path itself. Collected rows have
+// the same columns, whether or not they are of a suite.
+func testFolders(path string) []string {
+	if versus.SuiteReader.Holds(path) {
+		return rundir.Below(path, versus.Reader.Holds)
+	}
+	return []string{path}
 }
 
 // holdsResult reports whether a folder holds a run or an experiment.

@@ -151,4 +151,6 @@ func shortHelp(shared *pflag.FlagSet) cli.Help {
 }
 
 // readers lists the experiments that keep a folder, for loadgen report.
-var readers = []experiment.Reader{versus.Reader, sweep.Reader, capacity.Reader, migrate.Reader, operate.Reader, rehearse.Reader, trend.Reader}
+var readers = []experiment.Reader{
+	versus.Reader, sweep.Reader, capacity.Reader, migrate.Reader, operate.Reader, rehearse.Reader, trend.Reader, versus.SuiteReader,
+}

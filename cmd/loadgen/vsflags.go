@@ -33,6 +33,7 @@ type versusOptions struct {
 	versusFlags []string
 	runs        int
 	turns       time.Duration // length of a turn, if the systems are loaded in turns; 0: runs are not split into turns
+	suite       *lineSuite    // nil unless the comparison is one test of several
 }
 
 // defaultRuns is the number of runs for each side if the user does not give
@@ -138,8 +139,11 @@ func (o *runCommand) runComparison(cmd *cobra.Command, e *versus.Experiment) err
 		return stopped
 	}
 	compared := found.Failed
-	if c := found.Comparison; c != nil {
-		compared = errors.Join(compared, o.printComparison(found, format), o.enforceCompared(o.program, format, c.Gates))
+	if found.Comparison != nil {
+		compared = errors.Join(compared, o.suite.noteResult())
+		if !o.suite.printsTable() {
+			compared = errors.Join(compared, o.presentComparison(found, format))
+		}
 	}
 	o.printLeftBehind()
 	if stopped != nil {
@@ -150,6 +154,11 @@ func (o *runCommand) runComparison(cmd *cobra.Command, e *versus.Experiment) err
 		return errReported
 	}
 	return compared
+}
+
+// presentComparison prints a comparison, and enforces its gates.
+func (o *runCommand) presentComparison(found *versus.Report, format string) error {
+	return errors.Join(o.printComparison(found, format), o.enforceCompared(o.program, format, found.Comparison.Gates))
 }
 
 // printComparison prints the summary of a comparison, or the report that the user asked for.

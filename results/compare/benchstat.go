@@ -28,14 +28,25 @@ var benchUnits = map[Unit]struct {
 func (c *Comparison) Benchstat(w io.Writer) error {
 	var out bytes.Buffer
 	out.WriteString("Unit op/s better=higher\nUnit cpu-ns/op better=lower\nUnit B better=lower\n")
+	if len(c.Tests) == 0 {
+		c.writeBenchmarks(&out)
+	}
+	for _, test := range c.Tests {
+		test.writeBenchmarks(&out)
+	}
+	_, err := w.Write(out.Bytes())
+	return err
+}
+
+func (c *Comparison) writeBenchmarks(out io.Writer) {
 	for _, s := range c.Sides {
 		// Write the side's other properties as comments: benchstat
 		// would make a separate table for each value of any additional key.
-		fmt.Fprintf(&out, "\n# %s: %s\nside: %s\n", benchValue(s.Target), benchValue(s.Product), benchValue(s.Name))
+		fmt.Fprintf(out, "\n# %s: %s\nside: %s\n", benchValue(s.Target), benchValue(s.Product), benchValue(s.Name))
 		for _, run := range s.runs {
 			refused := run.Record.Verdict.NoClaim
 			if refused != "" {
-				fmt.Fprintf(&out, "# %s: no throughput, %s\n", benchValue(run.Path), benchValue(refused))
+				fmt.Fprintf(out, "# %s: no throughput, %s\n", benchValue(run.Path), benchValue(refused))
 			}
 			for _, m := range Metrics {
 				if refused != "" && m.Name == "throughput" {
@@ -46,13 +57,19 @@ func (c *Comparison) Benchstat(w io.Writer) error {
 				if !ok || (m.def.OnlyColumn && m.Name != c.Primary) || ((!known || m.def.Hidden) && !m.def.IsAppended()) {
 					continue
 				}
-				fmt.Fprintf(&out, "Benchmark%s/%s %d %s %s\n", benchName(run.Record.Name), benchName(m.Title),
+				fmt.Fprintf(out, "Benchmark%s/%s %d %s %s\n", benchName(c.benchmark(run)), benchName(m.Title),
 					max(1, run.Record.Totals.Succeeded), benchNumber(value*cmp.Or(unit.factor, 1)), cmp.Or(unit.name, string(m.Unit)))
 			}
 		}
 	}
-	_, err := w.Write(out.Bytes())
-	return err
+}
+
+// benchmark returns the name of a run's workload, followed by that of its test if that says more.
+func (c *Comparison) benchmark(run Run) string {
+	if strings.HasSuffix(strings.ToLower(run.Record.Name), strings.ToLower(c.Test)) {
+		return run.Record.Name
+	}
+	return run.Record.Name + "," + strings.ReplaceAll(c.Test, " ", "_") // benchstat takes a final -16 for a number of CPUs
 }
 
 func benchNumber(x float64) string {

@@ -108,6 +108,9 @@ func (c *Comparison) findDifferences() {
 	}
 	c.Differs, c.Differences = []string{}, []Difference{}
 	all := collectFacets(c.Sides)
+	if c.Test != "" {
+		maps.DeleteFunc(all, func(path string, _ *facetValues) bool { return facets.FollowsPlace(path) })
+	}
 	kinds := map[facets.Kind][]string{}
 	paths := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
 		return cmp.Or(cmp.Compare(all[a].rank(a), all[b].rank(b)), cmp.Compare(a, b))

@@ -43,7 +43,8 @@ type Side struct {
 	// then lists it in Unmeasured.
 	Failure string
 
-	head string // as in Summary
+	head      string // as in Summary
+	lacksTest bool   // its only Failure is that it has no whole run of a suite's test
 }
 
 func (s Side) title() string { return cmp.Or(s.head, s.Name) }
@@ -94,6 +95,9 @@ type Comparison struct {
 	// Gates is empty after Compare. A caller can store the results of Judge
 	// in it.
 	Gates []GateResult `json:"gates"`
+	// Test and Tests are set only by Suite. Test names the test that Sides and Against describe.
+	Test  string        `json:"test,omitempty"`
+	Tests []*Comparison `json:"tests,omitempty"`
 
 	seed uint64
 }
@@ -193,14 +197,17 @@ var fivePercent = math.Log(1.05)
 // Compare compares every side with the first. Given only one side, it describes
 // the scatter of that side's runs. It returns an error if the comparison would
 // be meaningless.
-func Compare(sides []Side, o Options) (*Comparison, error) {
+func Compare(sides []Side, o Options) (*Comparison, error) { return compareSides("", sides, o) }
+
+// compareSides is Compare for the test of a suite with a name, or with "" outside a suite.
+func compareSides(test string, sides []Side, o Options) (*Comparison, error) {
 	all := sides
 	sides, unmeasured := splitUnmeasured(sides)
 	if err := checkSides(sides); err != nil {
 		return nil, err
 	}
 	c := &Comparison{Schema: Schema, Confidence: Confidence, Power: Power, MinRuns: MinRuns,
-		Workload: sides[0].Runs[0].Record.Name, Unmeasured: unmeasured, Gates: []GateResult{}, seed: o.Seed}
+		Workload: sides[0].Runs[0].Record.Name, Unmeasured: unmeasured, Gates: []GateResult{}, Test: test, seed: o.Seed}
 	for _, side := range sides {
 		s, err := summarise(side)
 		if err != nil {

@@ -100,15 +100,20 @@ func (c *Comparison) Judge(gates []Gate) []GateResult {
 	}
 	for _, g := range gates {
 		for i := min(1, len(c.Against)); i <= len(c.Against); i++ {
-			r := g.plain().Judge(sides[i].reading(g, &sides[0], c.seed))
-			r.Side = c.Sides[i].Name
-			if r.Reason == gate.WithinInterval {
-				r.Why += "; more or longer runs would narrow it"
-			}
-			all = append(all, r)
+			all = append(all, sides[i].judge(g, &sides[0], c.seed))
 		}
 	}
 	return all
+}
+
+// judge applies a gate to a side. Only a relative gate needs the base.
+func (s *Summary) judge(g Gate, base *Summary, seed uint64) GateResult {
+	r := g.plain().Judge(s.reading(g, base, seed))
+	r.Side = s.Name
+	if r.Reason == gate.WithinInterval {
+		r.Why += "; more or longer runs would narrow it"
+	}
+	return r
 }
 
 // GatesDecided reports whether further runs could not decide any of the gates

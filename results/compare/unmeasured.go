@@ -27,7 +27,10 @@ func isWhole(run Run) bool { return run.Record.Partial == "" && run.Record.Total
 
 func (c *Comparison) failureNotices(all []Side) (notices notice.List) {
 	for _, side := range all {
-		if side.Failure != "" {
+		switch {
+		case side.lacksTest:
+			notices.Add(tables.TestMissing.Newf("%s has no whole run", side.Name).About(side.Name))
+		case side.Failure != "":
 			side.head = lists.ValueOr(c.Side(side.Name), Summary{}).head
 			notices.Add(tables.SystemFailed.Newf("%s: %s", side.title(), side.Failure).About(side.Name))
 		}

@@ -169,7 +169,11 @@ func flatten(all []Facet, path string, value any) []Facet {
 			all = flatten(all, path+"."+strconv.Itoa(i), inner)
 		}
 	default:
-		all = append(all, Facet{path, fmt.Sprint(value), Load, Series})
+		divides := Series
+		if FollowsPlace(path) {
+			divides = Nothing
+		}
+		all = append(all, Facet{path, fmt.Sprint(value), Load, divides})
 	}
 	return all
 }

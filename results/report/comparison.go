@@ -43,13 +43,20 @@ func Comparison(w io.Writer, format string, c *compare.Comparison, o Options) er
 	return ComparisonOutput(c, nil, o.Path).Write(w, format, o.style())
 }
 
+// comparisonTableNames lists the tables that a comparison may have as CSV.
+var comparisonTableNames = []string{
+	human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName, bycommand.IterationsName, bycommand.OutcomesName,
+}
+
 // ComparisonOutput returns a comparison in all ComparisonFormats. The page draws the
 // latencies of the sides, if there are any. path is the folder of their runs, or "".
 func ComparisonOutput(c *compare.Comparison, sides []compare.Side, path string) Output {
+	if c != nil && len(c.Tests) > 0 {
+		return suiteOutput(c)
+	}
 	return Output{
-		Name: "comparison",
-		Tables: []string{human.Summary, tables.SheetName, "runs", "metrics", "changes", "differences", gate.TableName,
-			bycommand.IterationsName, bycommand.OutcomesName},
+		Name:   "comparison",
+		Tables: comparisonTableNames,
 		Document: func(view output.View) *human.Document {
 			o := Options{Width: view.Width, Path: path}
 			h := comparisonHeadline(c)

@@ -59,9 +59,15 @@ func versus(p *compare.Pair) string { return human.Clean(p.Other + " vs " + p.Ba
 // for each metric.
 func intervalPictures(c *compare.Comparison, pair int) []human.Picture {
 	p := withoutMisleading(c, c.Against[pair])
+	names := lists.Map(p.Changes, func(change compare.Change) string { return metricTitle(change.Metric) })
+	return changePictures(p, names, "each metric", c.Confidence)
+}
+
+// changePictures draws the changes of a pair, each under its name. subject says what has changed.
+func changePictures(p *compare.Pair, names []string, subject string, confidence float64) []human.Picture {
 	chart := plot.Intervals{
-		Title:       fmt.Sprintf("How far %s is from %s, with %.0f %% intervals", p.Other, p.Base, 100*c.Confidence),
-		Description: "The change of each metric and its interval; the table above has the numbers.",
+		Title:       fmt.Sprintf("How far %s is from %s, with %.0f %% intervals", p.Other, p.Base, 100*confidence),
+		Description: "The change of " + subject + " and its interval; the table above has the numbers.",
 		X:           plot.Axis{Label: "change against " + p.Base, Format: tickChange},
 	}
 	place := func(ratio float64) float64 { return max(ratio, 0) - 1 }
@@ -69,12 +75,12 @@ func intervalPictures(c *compare.Comparison, pair int) []human.Picture {
 		place = func(ratio float64) float64 { return math.Log10(min(max(ratio, 1/maxDrawnRatio), maxDrawnRatio)) }
 		chart.X = plot.Axis{Label: "times as much as " + p.Base, Ticks: ratioTicks()}
 	}
-	for _, change := range p.Changes {
+	for i, change := range p.Changes {
 		if change.Interval == nil || math.IsNaN(change.Ratio) {
 			continue
 		}
 		chart.Rows = append(chart.Rows, plot.Estimate{
-			Name: human.Clean(metricTitle(change.Metric)), At: place(change.Ratio), Low: place(change.Interval.Low), High: place(change.Interval.High),
+			Name: human.Clean(names[i]), At: place(change.Ratio), Low: place(change.Interval.Low), High: place(change.Interval.High),
 			Tone: outcomeTones[change.Outcome],
 		})
 	}

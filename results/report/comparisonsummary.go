@@ -19,14 +19,20 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	if o.Width <= 0 || o.Width > summaryWidth {
 		o.Width = summaryWidth
 	}
-	h := comparisonHeadline(c).within(withoutPublished)
-	c = h.named()
-	among := amongSection(c)
-	among.Role = human.Detail
 	closing := human.Say("Details: --format table")
 	if o.Path != "" {
 		closing = tables.Closing(o.Path, o.Page)
 	}
+	if len(c.Tests) > 0 { // every test keeps its row, even if the screen is too low
+		doc := newSuite(c).answer(o.Width)
+		doc.Notices = tables.ForScreen(doc.Notices.Serious(), o.Height)
+		doc.Closing = closing
+		return doc.Terminal(w, o.style())
+	}
+	h := comparisonHeadline(c).within(withoutPublished)
+	c = h.named()
+	among := amongSection(c)
+	among.Role = human.Detail
 	conclusions := h.conclusions(c)
 	warnings := h.screenNotices(comparisonNotices(c)).Where(func(n notice.Notice) bool {
 		return !slices.ContainsFunc(conclusions, func(l human.Line) bool { return strings.Contains(l.Text, n.Text) })

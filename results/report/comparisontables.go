@@ -43,12 +43,21 @@ func comparisonTables(h *headline) *human.Document {
 		}
 	}
 	for _, u := range c.Unmeasured {
-		row := human.Text("name", u.Name).With("system", u.Name).With("workload", c.Workload).With("runs", 0).
-			With("notices", tables.SystemFailed.Code).With("failure", u.Reason)
-		summary.Data = slices.Insert(summary.Data, max(0, min(u.Index, len(summary.Data))), tables.Select(tables.SideColumns, row.Fields))
+		summary.Data = slices.Insert(summary.Data, max(0, min(u.Index, len(summary.Data))), unmeasuredSummary(c, u))
 	}
 	doc.Sections = append(doc.Sections, h.sheet())
 	return doc
+}
+
+// unmeasuredSummary returns the row in csv-summary of a system without a whole run.
+func unmeasuredSummary(c *compare.Comparison, u compare.Unmeasured) []human.Field {
+	code := tables.SystemFailed.Code
+	if slices.ContainsFunc(c.Notices, tables.TestMissing.New("").About(u.Name).Same) {
+		code = tables.TestMissing.Code
+	}
+	row := human.Text("name", u.Name).With("system", u.Name).With("workload", c.Workload).With("runs", 0).
+		With("notices", code).With("failure", u.Reason)
+	return tables.Select(tables.SideColumns, tables.WithGates(row, gate.OfSide(c.Gates, u.Name)).Fields)
 }
 
 // withSystem gives a row of CSV that has the name of a side the head of that side too.
@@ -73,7 +82,7 @@ func noticesOfSide(c *compare.Comparison, side *compare.Summary) notice.List {
 		ofAny = append(ofAny, ofRuns(&c.Sides[i])...)
 	}
 	return comparisonNotices(c).Where(func(n notice.Notice) bool {
-		isOthers := n.Subject != side.Name && (c.Side(n.Subject) != nil || n.Code == tables.SystemFailed.Code)
+		isOthers := n.Subject != side.Name && (c.Side(n.Subject) != nil || n.Code == tables.SystemFailed.Code || n.Code == tables.TestMissing.Code)
 		return slices.ContainsFunc(own, n.Same) || (!isOthers && !slices.ContainsFunc(ofAny, n.Same))
 	})
 }

@@ -123,6 +123,11 @@ func unitOf(path string) string {
 // comparisonCSV writes a line for each pair and metric. Comparisons with the first side
 // come first. If that is the only side, the columns of the other stay empty.
 func comparisonCSV(w io.Writer, c *compare.Comparison) error {
+	return output.WriteCSV(w, comparisonLines(c))
+}
+
+// comparisonLines returns the header and the rows of comparisonCSV.
+func comparisonLines(c *compare.Comparison) [][]string {
 	lines := [][]string{{"base", "other", "metric", "unit", "primary", "base.runs", "other.runs", "base.center", "other.center",
 		"ratio", "ratio.low", "ratio.high", "p", "p.corrected", "detectable", "power_5", "runs_for_5", "outcome", "note",
 		"base.low", "base.high", "base.product", "base.verdict", "other.low", "other.high", "other.product", "other.verdict",
@@ -146,7 +151,7 @@ func comparisonCSV(w io.Writer, c *compare.Comparison) error {
 			add(&compare.Change{Metric: f.Metric, Primary: f.Metric == c.Primary}, &c.Sides[0], &compare.Summary{})
 		}
 	}
-	return output.WriteCSV(w, lines)
+	return lines
 }
 
 func csvChange(change *compare.Change, base, other *compare.Summary) []string {

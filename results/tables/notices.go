@@ -19,6 +19,9 @@ var (
 	MemoryMethodDiffers = notice.Define("memory_method_differs", notice.Warning, "memory", "memory.key")
 )
 
+// TestMissing is the warning that a system has no whole run of a suite's test.
+var TestMissing = notice.Define("test_missing", notice.Warning)
+
 // HitsUnsettled is the note that a report shows next to the hit ratio.
 var HitsUnsettled = notice.Define("hits_unsettled", notice.Note, "hits")
 

@@ -41,6 +41,8 @@ const (
 	onlyColumnWave               // those of them with OnlyColumn
 	EachMigrationWave            // the figures of each of several migrations
 	TrailingLoadWave             // the columns of the load among TrailingColumns
+	testWave                     // TestColumn
+	afterTestWave                // see WithTest
 )
 
 // The footnote of a percentile that is shown although few requests were slower.

@@ -200,6 +200,9 @@ func parsePassword(text string) (string, error) {
 	return password, nil
 }
 
+// WantsPassword reports whether an error is that of a server which got no password, but demands one.
+func WantsPassword(err error) bool { return err != nil && strings.Contains(err.Error(), "NOAUTH") }
+
 // ExplainLogin adds advice to the error of a server that wants a password, or has
 // refused one. It returns other errors unchanged.
 func ExplainLogin(err error) error {
@@ -207,7 +210,7 @@ func ExplainLogin(err error) error {
 		return nil
 	}
 	switch text := err.Error(); {
-	case strings.Contains(text, "NOAUTH"):
+	case WantsPassword(err):
 		return fmt.Errorf("%w (the server wants a password: %s)", err, PasswordWays)
 	case strings.Contains(text, "WRONGPASS") || strings.Contains(text, "invalid password"):
 		return fmt.Errorf("%w (the user name or password is wrong; a password in the URL comes first, then --password-file, %s and %s)",

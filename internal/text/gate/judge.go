@@ -48,6 +48,8 @@ type Result struct {
 	// Reason says why the gate cannot tell: not_measured, lower_bound, within_interval
 	// or in_doubt. It is empty for the other outcomes, and in older files.
 	Reason string `json:"reason,omitempty"`
+	// Test names the test of a suite that was judged, or is "".
+	Test string `json:"test,omitempty" csv:"-"`
 }
 
 // Reading is what a command knows about the metric of a gate, in the gate's unit.

@@ -32,7 +32,11 @@ func Line(r Result) human.Line {
 }
 
 func (r Result) text() string {
-	text := fmt.Sprintf("%q%s: %s", r.Gate, r.onSide(), Word(r.Outcome))
+	where := r.onSide()
+	if r.Test != "" {
+		where += " in " + human.Clean(r.Test)
+	}
+	text := fmt.Sprintf("%q%s: %s", r.Gate, where, Word(r.Outcome))
 	if r.Value != nil {
 		value := r.format(*r.Value)
 		if r.LowerBound {

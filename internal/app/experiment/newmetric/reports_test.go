@@ -115,6 +115,19 @@ func TestEveryReportHasIt(t *testing.T) {
 	}
 }
 
+func TestItFollowsTheTestOfASuite(t *testing.T) {
+	sides := []compare.Side{{Name: "a", Runs: []compare.Run{{Path: "a", Record: newRun(737)}}}}
+	suite, err := compare.Suite([]compare.Test{{Name: "SET", Sides: sides}, {Name: "GET", Sides: sides}}, compare.Options{})
+	check(t, err)
+	for _, format := range []string{output.CSVSummary, "csv-runs", "csv-table"} {
+		var out strings.Builder
+		check(t, report.Comparison(&out, format, suite, report.Options{}))
+		if !regexp.MustCompile(`^.*,test,.*novelty_count\n`).MatchString(out.String()) {
+			t.Errorf("the new metric moves the column test of %s:\n%s", format, &out)
+		}
+	}
+}
+
 func TestGatesTakeIt(t *testing.T) {
 	gates, err := compare.ParseGates([]string{"novelty > 700", "novelty > 800"})
 	check(t, err)

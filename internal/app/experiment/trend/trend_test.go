@@ -351,3 +351,18 @@ func TestALimitOnFailedIterationsAcceptsOnlyTheirErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestHistoryOutlastsAnotherPlaceInTheLine(t *testing.T) {
+	for field, want := range map[string]int{"seed": 1, "key": 2} {
+		runs := nightly(8, func(night int, rec *results.Record) {
+			stage := map[string]any{}
+			if night >= 4 {
+				stage[field] = 3
+			}
+			rec.Config.Workload = map[string]any{"commands": stage, "preload": []any{stage}}
+		})
+		if got := len(sortIntoSeries(runs)); got != want {
+			t.Errorf("another %s gives %d series, want %d", field, got, want)
+		}
+	}
+}

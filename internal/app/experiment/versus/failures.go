@@ -53,7 +53,7 @@ func (s *series) setFailure(side int, why string) {
 }
 
 func (s *series) hasRuns() bool {
-	return slices.ContainsFunc(s.sides, func(side compare.Side) bool { return len(side.Runs) > 0 })
+	return slices.ContainsFunc(s.sides, hasRuns)
 }
 
 // active returns the indices of the sides that have not failed.

@@ -46,15 +46,23 @@ func sideLetter(i int) string {
 // NumberSameNames adds a number to the name of a side, if an earlier side has
 // the same name.
 func NumberSameNames(sides []compare.Side) []compare.Side {
-	seen := map[string]int{}
+	seen := namesakes{}
 	for i := range sides {
-		name := sides[i].Name
-		seen[name]++
-		if n := seen[name]; n > 1 {
-			sides[i].Name = fmt.Sprintf("%s (%d)", name, n)
-		}
+		sides[i].Name = seen.numbered(sides[i].Name)
 	}
 	return sides
+}
+
+// namesakes counts how often each name was used.
+type namesakes map[string]int
+
+// numbered returns a name, with a number from its second use on.
+func (seen namesakes) numbered(name string) string {
+	seen[name]++
+	if n := seen[name]; n > 1 {
+		return fmt.Sprintf("%s (%d)", name, n)
+	}
+	return name
 }
 
 // maxSideName is the largest number of characters in the name of a side. Tables

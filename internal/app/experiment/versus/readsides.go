@@ -5,18 +5,18 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
 
-// maxRunFolders is the largest number of runs that one comparison reads.
-const maxRunFolders = 1000
+// maxRunFolders is the largest number of runs that one argument may name: 500 tests with ten runs each.
+const maxRunFolders = 5000
 
-// ReadSides reads the sides of a comparison from the command's arguments. If
+// readSides reads the sides of a comparison from the command's arguments. If
 // there is a "--" among them, each group between separators is a side.
 //
 // Without "--", each argument is a side, with two exceptions. A single folder
@@ -25,7 +25,7 @@ const maxRunFolders = 1000
 //
 // dash is the number of arguments before the first "--". It is negative if
 // there is none.
-func ReadSides(words []string, dash int) ([]compare.Side, error) {
+func readSides(words []string, dash int) ([]compare.Side, error) {
 	if dash >= 0 {
 		return explicitSides(words, dash)
 	}
@@ -135,23 +135,40 @@ func runPaths(word string) ([]string, error) {
 		}
 		return paths, nil
 	}
-	if !info.IsDir() || rundir.IsFile(filepath.Join(word, results.RunFile)) {
+	if !info.IsDir() || isRun(word) {
 		return []string{word}, nil
 	}
-	inside, err := filepath.Glob(filepath.Join(globEscaper.Replace(word), "*", results.RunFile))
-	if err != nil || len(inside) == 0 {
+	inside, _ := runsBelow(word, suiteDepth)
+	if len(inside) == 0 {
 		return nil, fmt.Errorf("%s: neither a run (no %s) nor a folder of runs", word, results.RunFile)
 	}
-	for i := range inside {
-		inside[i] = filepath.Dir(inside[i])
-	}
-	slices.Sort(inside)
 	return inside, nil
 }
 
-// globEscaper escapes the characters of a path that have a special meaning in a
-// pattern.
-var globEscaper = strings.NewReplacer("*", `\*`, "?", `\?`, "[", `\[`, `\`, `\\`)
+func isRun(dir string) bool { return rundir.IsFile(filepath.Join(dir, results.RunFile)) }
+
+// suiteDepth allows a folder for each command, in it one for each test, and in that the runs.
+const suiteDepth = 3
+
+// runsBelow returns the runs in a folder or, only if it has none, those further down. unread
+// holds the folders whose runs it has left out for that reason.
+func runsBelow(dir string, depth int) (runs, unread []string) {
+	if depth == 0 || isRun(dir) {
+		return nil, nil
+	}
+	runs = rundir.Below(dir, isRun)
+	hasOwn := len(runs) > 0
+	for _, inner := range rundir.Below(dir, func(path string) bool { return filepath.Base(path) != experiment.PilotFolder }) {
+		switch deeper, left := runsBelow(inner, depth-1); {
+		case !hasOwn:
+			runs = append(runs, deeper...)
+			unread = append(unread, left...)
+		case len(deeper) > 0:
+			unread = append(unread, inner)
+		}
+	}
+	return runs, unread
+}
 
 // grouped groups runs by configuration and target, and returns a side for each
 // group.

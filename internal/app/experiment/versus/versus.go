@@ -1,5 +1,5 @@
 // Package versus compares systems: in whole runs that alternate in blocks, or in
-// short turns. It also finds the sides of a comparison among stored runs.
+// short turns. It also finds the sides and the tests of a comparison among stored runs.
 // results/compare does the statistics.
 package versus
 

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
+	"slotbench/results"
+)
+
+// expectOutput executes a line, and checks its exit code and that its two streams match some patterns.
+func expectOutput(t *testing.T, line string, exit int, patterns ...string) {
+	t.Helper()
+	var stdout, stderr strings.Builder
+	got := execute(strings.Fields(line), &stdout, &stderr)
+	both := stdout.String() + stderr.String()
+	for _, pattern := range patterns {
+		if got != exit || !regexp.MustCompile(pattern).MatchString(both) {
+			t.Errorf("%s: exit code %d, want %d and %s:\n%s", line, got, exit, pattern, both)
+		}
+	}
+}
+
+func TestStoredSuites(t *testing.T) {
+	testkit.Long(t)
+	t.Chdir(t.TempDir())
+	for folder, slower := range map[string]float64{"before/get": 1, "before/set": 3, "before/pilots": 9, "after/line/get": 1, "after/line/set": 6} {
+		runs, err := rundir.ReadRuns(writeRuns(t, folder, "one", 5, slower), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, run := range runs {
+			run.Record.Name = filepath.Base(folder)
+			if err := results.WriteRun(run.Path, run.Record); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	expectOutput(t, "compare before after --gate throughput>-25%", exitGate, "2 tests", `set .* worse −50.0 %.*\n get .* ~`, "in set: failed", "in get: passed")
+	expectOutput(t, "compare before after/line/get --gate throughput>-25% --cannot-tell-exit 4", gate.ExitCannotTell, `set .* no run`)
+	writeRuns(t, "before", "single", 1, 1)
+	expectOutput(t, "compare before after/line/get --format json", exitOK, "folders_left_out", "before/get, before/set;")
+	expectOutput(t, "report before --format csv-summary", exitOK, "before/set is a folder of runs, and is left out")
+}
+
+func TestLineOnTwoServers(t *testing.T) {
+	testkit.Long(t)
+	t.Chdir(t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	own, other := peer.Start(t), peer.Start(t)
+	line := "redis-benchmark -u redis://" + own + " -c 1 -n 20 -q -t set,get -- --runs 1 --vs " + other
+	const table = `(?m)^\| throughput .*\n.*\n(\| [GS]ET .*ops/s.*ops/s.*%.*cannot tell.*\n){2}\n`
+	expectOutput(t, line+" --out s --format markdown --gate throughput>-5%", exitGate, table, "--runs 10")
+	expectOutput(t, "report s --format markdown", exitOK, table)
+	expectOutput(t, "report s --format csv-summary", exitOK, `^time,target,product,version,workload,(.*\n){5}$`)
+	expectOutput(t, line+" --format json --quiet", exitOK, `(?s)^\{.*-set".*\n\}\n\{.*-get"`)
+	if !rundir.IsFile("s/suite.html") {
+		t.Error("the suite has no page")
+	}
+
+	peer.Dial(t, own).Do("CONFIG", "SET", "requirepass", "secret")
+	peer.Dial(t, other).Do("CONFIG", "SET", "requirepass", "secret")
+	p := start(t, strings.Fields(strings.Replace(line, "-q", "-a secret", 1))...)
+	if p.wait() == exitOK || !strings.Contains(p.stderr.String(), "--vs 'HOST:PORT --password-file FILE'") {
+		t.Errorf("the second server must not get the password: %s", p.stderr.String())
+	}
+}
+
+func TestInterruptedLineKeepsItsTests(t *testing.T) {
+	testkit.Long(t)
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	out := t.TempDir()
+	p := start(t, "redis-benchmark", "-u", "redis://"+peer.Start(t), "-c", "1", "--rps", "100", "--duration", "1", "-t", "set,get,incr,hset",
+		"--", "--vs", peer.Start(t), "--runs", "1", "--out", out)
+	p.reach("test 2 of 4: GET")
+	if err := p.cmd.Process.Signal(syscall.SIGINT); err != nil {
+		t.Fatal(err)
+	}
+	const rows = `(?s) SET [^\n]*%.* HSET +no run +no run`
+	if p.wait() == exitOK || !regexp.MustCompile(rows).MatchString(p.stdout.String()) {
+		t.Errorf("want a failure and the finished test:\n%s%s", p.stdout.String(), p.stderr.String())
+	}
+	expectOutput(t, "compare --gate errors<1% "+out, exitGate, rows, "in SET: passed", "in HSET: cannot tell")
+}

@@ -1,0 +1,253 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
+	"slotbench/results"
+	"slotbench/results/compare"
+	"slotbench/results/heads"
+	"slotbench/results/tables"
+)
+
+// The report of a suite has a row for each test. Its cells and footnotes are those of each test's headline.
+//
+//	suite.go            the document, with its conclusions and gates
+//	suitetable.go       the table of one metric, and its picture
+//	suiteconditions.go  what was sent, and how the systems differ
+//	suitecsv.go         the formats for programs
+
+// suite is a comparison of several tests, as people see it.
+type suite struct {
+	*compare.Comparison
+	tests   []suiteTest // the worst first
+	systems []suiteSystem
+}
+
+// suiteTest is a row of the table.
+type suiteTest struct {
+	*compare.Comparison
+	headline *headline // nil if no system has a whole run
+	columns  []*column // by system; nil for one without a whole run
+}
+
+type suiteSystem struct {
+	name  string // as in gates
+	title string
+}
+
+// suiteDetails lists the metrics that get a table below the answer.
+var suiteDetails = []string{"throughput", "p50", "p99", "cpu"}
+
+// suiteOutput returns a suite in the formats of any comparison.
+func suiteOutput(c *compare.Comparison) Output {
+	return Output{
+		Name:   "suite",
+		Tables: comparisonTableNames,
+		Document: func(view output.View) *human.Document {
+			if view.Medium == human.InCSV {
+				return suiteTables(c)
+			}
+			return newSuite(c).document(view)
+		},
+		Exports: []output.Export{
+			{Format: FormatCSV, File: "suite.csv", Write: func(w io.Writer) error { return suiteCSV(w, c) }},
+			{Format: FormatOps, Write: func(w io.Writer) error { return suiteOperationsCSV(w, c) }},
+			{Format: FormatJSON, Write: func(w io.Writer) error { return writeJSON(w, "comparison", c) }},
+			{Format: FormatBenchstat, Write: c.Benchstat},
+		},
+	}
+}
+
+func isMeasured(test *compare.Comparison) bool { return len(test.Sides) > 0 }
+
+func newSuite(c *compare.Comparison) *suite {
+	s := &suite{Comparison: c, tests: lists.Map(c.WorstFirst(), newSuiteTest)}
+	fullest := slices.MaxFunc(s.tests, func(a, b suiteTest) int { return len(a.Sides) - len(b.Sides) })
+	for _, own := range fullest.headline.columns {
+		s.systems = append(s.systems, suiteSystem{own.side.Name, own.head.String()})
+	}
+	for _, u := range fullest.Unmeasured {
+		s.systems = slices.Insert(s.systems, u.Index, suiteSystem{u.Name, tables.WithoutSecret(u.Name)})
+	}
+	return s
+}
+
+func newSuiteTest(c *compare.Comparison) suiteTest {
+	t := suiteTest{Comparison: c}
+	if isMeasured(c) {
+		t.headline = comparisonHeadline(c)
+		t.columns = slices.Clone(t.headline.columns)
+	}
+	for _, u := range c.Unmeasured {
+		t.columns = slices.Insert(t.columns, u.Index, nil)
+	}
+	return t
+}
+
+// change returns the change of a metric from the baseline to a system, or nil.
+func (t suiteTest) change(system int, metric string) *compare.Change {
+	if system == 0 || t.columns[0] == nil || t.columns[system] == nil {
+		return nil
+	}
+	pair := t.Against[slices.Index(t.headline.columns, t.columns[system])-1]
+	return worded(t.Comparison, pair).Change(metric)
+}
+
+// measured returns the tests that have a headline.
+func (s *suite) measured() []suiteTest {
+	return lists.Where(s.tests, func(t suiteTest) bool { return t.headline != nil })
+}
+
+// joined returns a headline without rows, which has the columns of all tests and collects footnotes.
+func (s *suite) joined() *headline {
+	return &headline{columns: slices.Concat(lists.Map(s.measured(), func(t suiteTest) []*column { return t.headline.columns })...)}
+}
+
+// mainMetrics returns the primary metrics, and then those of the gates that compare systems.
+func (s *suite) mainMetrics() []string {
+	metrics := lists.Map(s.measured(), func(t suiteTest) string { return t.Primary })
+	for _, g := range s.Gates {
+		if g.Relative {
+			metrics = append(metrics, g.Metric)
+		}
+	}
+	return lists.Map(lists.GroupBy(metrics, func(m string) string { return m }), func(same []string) string { return same[0] })
+}
+
+// answer returns the document with only the main tables, the conclusions, the gates and the notices.
+func (s *suite) answer(width int) *human.Document {
+	notes := s.joined()
+	doc := &human.Document{}
+	for i, metric := range s.mainMetrics() {
+		table := s.table(metric, notes, width)
+		doc.Sections = append(doc.Sections, human.Section{Role: human.Answer, Layout: human.Large, Gap: i > 0, Table: table})
+	}
+	doc.Sections[0].Lead = s.conditions()
+	doc.Sections[len(doc.Sections)-1].Notes = append(suiteFootnotes(notes), s.legend()...)
+	doc.Sections = append(doc.Sections, human.Section{Role: human.Answer, Gap: true, Lead: append(s.conclusions(), s.gateLines()...)})
+	doc.Notices = comparisonNotices(s.Comparison).Where(func(n notice.Notice) bool {
+		return n.Code == tables.SystemFailed.Code || notes.concerns(n)
+	})
+	return doc
+}
+
+// document returns the whole report.
+func (s *suite) document(view output.View) *human.Document {
+	doc := s.answer(view.Width)
+	doc.Title = s.title()
+	records := s.joined().records()
+	slices.SortStableFunc(records, func(a, b *results.Record) int { return a.Started.Compare(b.Started) })
+	doc.Origin = tables.Origin(records...)
+	doc.Origin.Subject = tables.Distinct(lists.Map(records, heads.Product))
+	doc.Commands = tables.Commands(records...)
+	if view.Medium == human.OnPage {
+		doc.Sections = append(doc.Sections, human.Section{Title: "Changes of " + metricTitle(s.Primary), Pictures: s.pictures(s.Primary)})
+	}
+	for _, metric := range suiteDetails {
+		if !slices.Contains(s.mainMetrics(), metric) {
+			notes := s.joined()
+			table := s.table(metric, notes, view.Width)
+			doc.Sections = append(doc.Sections, human.Section{Title: upperFirst(metricTitle(metric)), Table: table, Notes: suiteFootnotes(notes)})
+		}
+	}
+	doc.Sections = append(doc.Sections, s.loadsSection(), s.comparedSection())
+	return doc
+}
+
+func (s *suite) title() string {
+	names := lists.Map(s.systems, func(system suiteSystem) string { return system.title })
+	text := names[0] + ", " + human.Counted(len(s.tests), "test")
+	if len(names) > 1 {
+		text = human.Enumerate(names[1:], "and") + " against " + text
+	}
+	if len(s.Gates) > 0 {
+		text = fmt.Sprintf("Gates %s: %s", gate.Word(gate.Worst(s.Gates)), text)
+	}
+	return text
+}
+
+// hasStatistics reports whether any test has enough runs of two systems for a conclusion.
+func (s *suite) hasStatistics() bool {
+	return slices.ContainsFunc(s.joined().columns, func(c *column) bool { return c.against != nil })
+}
+
+func (s *suite) legend() []human.Line {
+	if !s.hasStatistics() {
+		return nil
+	}
+	return human.Say("Changes are against the first system, the worst first. ~: not significant among so many tests. ?: no conclusion.")
+}
+
+// conclusions returns a line for each candidate. It names the regressions, since a long table scrolls them off the screen.
+func (s *suite) conclusions() (lines []human.Line) {
+	if len(s.systems) > 1 && !s.hasStatistics() {
+		return human.Say(fmt.Sprintf("No test has %d runs of each system, so changes may be chance (?): --runs 10 tests which are real.", s.MinRuns))
+	}
+	for system := 1; system < len(s.systems); system++ {
+		lines = append(lines, s.conclusion(system))
+		for _, metric := range suiteDetails {
+			var names []string
+			for _, t := range s.tests {
+				if changeMark(t.change(system, metric)) == compare.Worse && changeMark(t.change(system, t.Primary)) != compare.Worse {
+					names = append(names, t.Test)
+				}
+			}
+			if len(names) > 0 {
+				lines = append(lines, human.Remark(fmt.Sprintf("Its %s is WORSE in %s.", metricTitle(metric), tables.Distinct(names))).As(human.Fair))
+			}
+		}
+	}
+	return lines
+}
+
+// conclusion counts the tests by the outcome of their primary metric.
+func (s *suite) conclusion(system int) (line human.Line) {
+	byMark := map[string][]string{}
+	for _, t := range s.tests {
+		mark := changeMark(t.change(system, t.Primary))
+		byMark[mark] = append(byMark[mark], t.Test)
+	}
+	var parts []string
+	for _, outcome := range []string{compare.Worse, compare.Better} {
+		if names := byMark[outcome]; len(names) > 0 {
+			parts = append(parts, fmt.Sprintf("%s in %s (%s)", strings.ToUpper(outcome), human.Counted(len(names), "test"), tables.Distinct(names)))
+			line.Tone = max(line.Tone, outcomeTones[outcome])
+		}
+	}
+	if n := len(byMark[notSignificant]); n > 0 {
+		parts = append(parts, "no difference shown in "+human.Counted(n, "test"))
+	}
+	if n := len(byMark[noConclusion]); n > 0 {
+		parts = append(parts, "no conclusion in "+human.Counted(n, "test"))
+	}
+	line.Text = fmt.Sprintf("%s against %s: %s.", s.systems[system].title, s.systems[0].title, strings.Join(parts, "; "))
+	return line
+}
+
+// gateLines returns a line for each test in which a gate failed, and one for all tests with another outcome and the same reason.
+func (s *suite) gateLines() (lines []human.Line) {
+	all := slices.Concat(lists.Map(s.tests, func(t suiteTest) []gate.Result { return t.Gates })...)
+	for i, g := range all {
+		all[i].Side = orZero(lists.Find(s.systems, func(system *suiteSystem) bool { return system.name == g.Side })).title
+	}
+	for _, same := range lists.GroupBy(all, func(g gate.Result) [4]string { return [4]string{g.Gate, g.Side, g.Outcome, g.Reason} }) {
+		if g := same[0]; g.Outcome != gate.Broken && len(same) > 1 {
+			g.Value = nil
+			g.Test = human.Counted(len(same), "test")
+			if slices.ContainsFunc(same, func(other gate.Result) bool { return other.Why != g.Why }) {
+				g.Test += ", such as " + same[0].Test
+			}
+			same = []gate.Result{g}
+		}
+		lines = append(lines, lists.Map(same, gate.Line)...)
+	}
+	return lines
+}

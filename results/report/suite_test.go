@@ -1,0 +1,103 @@
+package report
+
+import (
+	"bytes"
+	"encoding/csv"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"slotbench/internal/testkit"
+	"slotbench/results"
+	"slotbench/results/compare"
+)
+
+// plantedSuite returns a suite in which only LRANGE_600 has halved. A rate of 0 stands for no runs.
+func plantedSuite(t *testing.T, prefix string, systems ...string) *compare.Comparison {
+	var tests []compare.Test
+	for _, planted := range []struct {
+		name  string
+		rates [2]float64
+	}{
+		{"never", [2]float64{}}, {"PING_INLINE", [2]float64{1e6, 1.5e6}}, {"SET", [2]float64{9e5, 9e5}},
+		{"lost", [2]float64{7e5, 0}}, {"LRANGE_600", [2]float64{2e4, 1e4}}, {"=new", [2]float64{0, 3e5}},
+	} {
+		test := compare.Test{Name: prefix + planted.name}
+		for i, rate := range planted.rates {
+			side := compare.Side{Name: systems[i]}
+			for run := 0; run < compare.MinRuns && rate > 0; run++ {
+				side.Runs = append(side.Runs, compare.Run{Record: &results.Record{
+					Name: planted.name, Started: time.Unix(int64(10*run+i), 0).UTC(), Verdict: results.Verdict{Status: results.Valid},
+					Config:     results.Config{Connections: 50, Pipeline: 16, Arrival: "closed"},
+					Target:     results.Target{Product: "redis", Version: fmt.Sprint(7+i, ".0.0"), Mode: "standalone", Launched: true},
+					Totals:     results.Totals{Requests: 1e5, Succeeded: 1e5, AtSaturation: true, OpsPerSec: rate * (0.98 + 0.01*float64(run))},
+					Operations: []results.Operation{{Name: planted.name, Requests: 1e5}},
+				}})
+			}
+			test.Sides = append(test.Sides, side)
+		}
+		tests = append(tests, test)
+	}
+	gates, err := compare.ParseGates([]string{"throughput > -25%"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := compare.Suite(tests, compare.Options{Gates: gates})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestSuiteInEachFormat(t *testing.T) {
+	testkit.Long(t)
+	c := plantedSuite(t, "", "before", "after")
+	write := func(c *compare.Comparison, format string) *bytes.Buffer {
+		var out bytes.Buffer
+		if err := Comparison(&out, format, c, Options{}); err != nil {
+			t.Fatalf("%s: %v", format, err)
+		}
+		return &out
+	}
+	golden(t, "suite.md", write(c, FormatMarkdown).Bytes())
+	for _, format := range ComparisonOutput(c, nil, "").FilledFormats() {
+		out := write(c, format)
+		if text := out.String(); !strings.Contains(text, "INLINE") || !strings.Contains(text, "LRANGE") {
+			t.Errorf("%s lacks a test:\n%s", format, text)
+		}
+		if !strings.HasPrefix(format, FormatCSV) {
+			continue
+		}
+		lines, err := csv.NewReader(out).ReadAll()
+		if err != nil {
+			t.Fatalf("%s: %v", format, err)
+		}
+		at := slices.Index(lines[0], "test")
+		alone, _ := csv.NewReader(write(c.Tests[4], format)).Read()
+		if at < 0 || !slices.Equal(lines[0][:at], alone[:min(at, len(alone))]) {
+			t.Fatalf("%s has the columns %q, and one test has %q", format, lines[0], alone)
+		}
+		if format == "csv-summary" && (len(lines) != 13 || lines[12][at] != "'=new" || !slices.Contains(lines[2], compare.CannotTell)) {
+			t.Errorf("want two rows for each test, and their gates: %q", lines)
+		}
+	}
+}
+
+func TestSuiteFitsATerminal(t *testing.T) {
+	testkit.Long(t)
+	var out bytes.Buffer
+	for _, c := range []*compare.Comparison{
+		plantedSuite(t, "", "Redis 7.0.15 (127.0.0.1:6379)", "Redis 8.8.0 (127.0.0.1:6380)"),
+		plantedSuite(t, "memtier_benchmark-1Mkeys-100B-expire-use-case-", "before", "after"),
+	} {
+		if err := ComparisonSummary(&out, c, Options{Width: 80}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if width := widest(strings.Split(out.String(), "\n")); width > 80 {
+		t.Errorf("a line has %d columns", width)
+	}
+	golden(t, "suite-screen.txt", out.Bytes())
+}
