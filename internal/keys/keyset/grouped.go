@@ -20,6 +20,9 @@ var groupColumns = map[string]bool{
 // checkNotSums returns an error for a table whose rows are sums over keys.
 // Such a table has patterns in place of keys, or a column of key counts.
 func (c *columns) checkNotSums(head []byte) error {
+	if c.rows || c.literal { // analyze dump and redis-rdb-tools write a row for each key, whatever its name looks like
+		return nil
+	}
 	records, patterns, numbers := 0, 0, 0
 	var first []byte
 	for record := range c.records(head) {
