@@ -15,7 +15,8 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// Database is the change of one database, on all servers. It is judged as that of all keys is.
+// Database is the change of one database, on all servers. Its Error covers that of
+// samples, and of different ways of measuring.
 type Database struct {
 	DB      int     `json:"db"`
 	Growth  float64 `json:"growth"`
@@ -49,6 +50,15 @@ func pairDatabases(older, newer *Reading) []databasePair {
 	return lists.Map(numbers, func(db int) databasePair { return databasePair{findDatabase(was, db), findDatabase(is, db)} })
 }
 
+// onlyDatabase returns the database that holds all keys of both keysets, or nil if there is none.
+func onlyDatabase(older, newer *Reading) *int {
+	was, is := older.kinds.DatabaseNumbers(older.Summary), newer.kinds.DatabaseNumbers(newer.Summary)
+	if len(was) != 1 || !slices.Equal(was, is) {
+		return nil
+	}
+	return &was[0]
+}
+
 // findDatabase returns a database of a list, or an empty one.
 func findDatabase(all []patterns.Database, db int) patterns.Database {
 	if at := slices.IndexFunc(all, func(d patterns.Database) bool { return d.DB == db }); at >= 0 {
@@ -67,56 +77,112 @@ func (r *Report) addDatabases(databases []databasePair, a, b *keyset.Summary) {
 			pairs = prefixtree.Compare(was, is)
 		}
 		c := r.changeOf(pairs, sums)
-		db := Database{
-			DB: p.was.DB, Growth: c.growth, Error: c.margin,
-			OldKeys: p.was.Keys, NewKeys: p.is.Keys, OldBytes: p.was.Bytes, NewBytes: p.is.Bytes,
+		if r.methodsDiffer { // new keys count with the mean size of their pattern, but may be far smaller
+			c.growth = min(max(c.growth, min(c.whole, 0)), max(c.whole, 0))
 		}
-		if k := leaderOf(c.kinds, c.growth); k != nil && k.Growth*c.growth > 0 {
-			db.Pattern = k.Name
+		c.margin = r.marginOf(c.growth, pairs, sums, miscountOf(a, b))
+		db := Database{
+			DB: p.was.DB, Growth: c.growth, Error: c.margin, Pattern: leadingPattern(c.kinds, c.growth),
+			OldKeys: p.was.Keys, NewKeys: p.is.Keys, OldBytes: p.was.Bytes, NewBytes: p.is.Bytes,
 		}
 		r.Databases = append(r.Databases, db)
 	}
 	slices.SortStableFunc(r.Databases, func(x, y Database) int { return cmp.Compare(y.Growth, x.Growth) })
 }
 
-// changedDatabases returns those that have grown or shrunk, beginning with the direction of the whole.
+// marginOf returns how far a database's growth may be from any that its totals allow.
+func (j judge) marginOf(growth float64, pairs []prefixtree.Pair, t totals, m *miscount) float64 {
+	if !j.byBytes {
+		return 0
+	}
+	margin := t.bytesMargin + math.Abs(float64(t.newBytes)-float64(t.oldBytes)-growth)
+	if j.methodsDiffer {
+		margin += methodMargin(pairs, t, m)
+	}
+	return math.Round(margin)
+}
+
+// leadingPattern returns the pattern that has changed the most in the direction of a growth, or "".
+func leadingPattern(kinds []Kind, growth float64) string {
+	if k := leaderOf(kinds, growth); k != nil && k.Growth*growth > 0 {
+		return k.Name
+	}
+	return ""
+}
+
+// changedDatabases returns those that have surely grown or shrunk, beginning with the direction of the whole.
 func (r *Report) changedDatabases() []Database {
-	changed := slices.DeleteFunc(slices.Clone(r.Databases), func(db Database) bool { return db.Growth == 0 })
+	changed := slices.DeleteFunc(slices.Clone(r.Databases), func(db Database) bool { return math.Abs(db.Growth) <= db.Error })
 	if r.Growth < 0 {
 		slices.Reverse(changed)
 	}
 	return changed
 }
 
-// describeDatabases says which database has changed the most.
+// rivalOf returns the database that may have changed the furthest beyond a leader, or nil if the margins rule that out.
+func (r *Report) rivalOf(leader Database) (rival *Database) {
+	direction := math.Copysign(1, leader.Growth)
+	furthest := math.Abs(leader.Growth) - leader.Error
+	for i, db := range r.Databases {
+		if reach := direction*db.Growth + db.Error; db.DB != leader.DB && reach > furthest {
+			rival = &r.Databases[i]
+			furthest = reach
+		}
+	}
+	return rival
+}
+
+// describeDatabases says which database has changed the most, as far as the margins tell.
 func (r *Report) describeDatabases() []human.Line {
 	changed := r.changedDatabases()
 	if len(changed) == 0 || r.Overstated != nil {
 		return nil
 	}
-	db, verb := changed[0], "grew"
-	if db.Growth < 0 {
-		verb = "shrank"
+	db := changed[0]
+	if slices.ContainsFunc(r.Databases, func(other Database) bool { return other.Growth/db.Growth > 1 }) {
+		return nil // the largest change is within its margin
 	}
-	if len(changed) > 1 {
+	verb, participle := "grew", "grown"
+	if db.Growth < 0 {
+		verb, participle = "shrank", "shrunk"
+	}
+	doubt := ""
+	if rival := r.rivalOf(db); rival != nil {
+		doubt = fmt.Sprintf(", but database %d may have %s more", rival.DB, participle)
+	} else if len(changed) > 1 {
 		verb += " the most"
 	}
 	amount := r.signed(db.Growth)
 	if db.Error > 0 {
 		amount += " ± " + r.amount(db.Error)
 	}
-	return human.Say(fmt.Sprintf("Database %d %s: %s.", db.DB, verb, amount))
+	return human.Say(fmt.Sprintf("Database %d %s: %s%s.", db.DB, verb, amount, doubt))
+}
+
+// addOnlyDatabase repeats the growth of all keys for CSV, with the margin of a database.
+func (r *Report) addOnlyDatabase(db int, pairs []prefixtree.Pair, a, b *keyset.Summary) {
+	sums := totals{a.Keys, b.Keys, a.Bytes, b.Bytes, bytesMargin(a, b)}
+	growth := r.realGrowth()
+	r.onlyDB = []Database{{
+		DB: db, Growth: growth, Error: r.marginOf(growth, pairs, sums, miscountOf(a, b)), Pattern: leadingPattern(r.Kinds, growth),
+		OldKeys: a.Keys, NewKeys: b.Keys, OldBytes: a.Bytes, NewBytes: b.Bytes,
+	}}
 }
 
 // databasesSection shows people the largest changes. Its CSV has every database.
 func (r *Report) databasesSection() human.Section {
 	t := human.NewTable("db", "change", "±", "keys", "led by").Numbers(0).Names(4).Named("databases")
-	for _, db := range r.Databases {
+	for _, db := range slices.Concat(r.Databases, r.onlyDB) {
 		t.PutHidden(report.Data("database", db.DB), r.changeData(db.OldKeys, db.NewKeys, db.OldBytes, db.NewBytes),
 			r.amountData("growth", db.Growth), r.amountData("margin", db.Error).With("pattern", db.Pattern))
 	}
 	changed := r.changedDatabases()
-	slices.SortStableFunc(changed, func(x, y Database) int { return cmp.Compare(math.Abs(y.Growth), math.Abs(x.Growth)) })
+	if r.Changed || len(changed) > 0 { // a margin may hide a part of that change
+		changed = slices.DeleteFunc(slices.Clone(r.Databases), func(db Database) bool { return db.Growth == 0 && db.Error == 0 })
+	}
+	slices.SortStableFunc(changed, func(x, y Database) int {
+		return cmp.Or(cmp.Compare(math.Abs(y.Growth), math.Abs(x.Growth)), cmp.Compare(y.Error, x.Error))
+	})
 	shown := changed[:min(len(changed), r.top)]
 	for _, db := range shown {
 		margin := ""

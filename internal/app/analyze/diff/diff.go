@@ -73,6 +73,7 @@ type Report struct {
 
 	judge
 	top           int
+	onlyDB        []Database     // has a row for CSV if one database holds all keys
 	covered       keyset.Covered // by NEW, unless a filter has chosen the slots
 	common        *commonSlots   // set if only those are compared
 	unsure        bool           // the inputs may not be the same whole system, one after the other
@@ -153,6 +154,7 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 	}
 	r.chooseUnit(a, b)
 	r.setTime(o.Interval)
+	only := onlyDatabase(older, newer)
 	databases := pairDatabases(older, newer)
 	var pairs []prefixtree.Pair
 	named := older.hasNames() && newer.hasNames()
@@ -188,6 +190,9 @@ func New(older, newer *Reading, o Options) (*Report, error) {
 		}
 		r.holdAgainstUsedMemory(refuted, upgraded)
 		r.leastGrowth = r.leastGrowthOf(a, b)
+	}
+	if only != nil {
+		r.addOnlyDatabase(*only, pairs, a, b)
 	}
 	if err := r.addNodes(a, b, o); err != nil {
 		return r, err
@@ -239,6 +244,7 @@ func (r *Report) limitToCommonSlots(a, b *keyset.Summary, owners *slot.Topology)
 	r.doubtedGrowth = 0
 	r.leastGrowth = 0
 	r.Databases = nil
+	r.onlyDB = nil
 	r.Kinds, r.Keys, r.Slots = []Kind{}, []Key{}, nil
 	r.Trend, r.Outside, r.Overstated = nil, nil, nil
 }

@@ -36,13 +36,14 @@ func (r *Report) headline() []human.Line {
 	}
 	if !r.Changed {
 		text, tone := "Nothing has grown or shrunk"+within, human.Good
-		if r.sizesUnused || r.isGrowthOpen() || r.missedGrowth() > 0 {
+		databasesChanged := len(r.changedDatabases()) > 0
+		if r.sizesUnused || r.isGrowthOpen() || r.missedGrowth() > 0 || (databasesChanged && r.LeftOut != 0) {
 			return human.Say("The number of keys has not changed" + within + ".")
 		}
 		if r.Outside != nil {
 			text, tone = "The keys have not changed"+within, human.Plain
 		}
-		if len(r.changedDatabases()) > 0 {
+		if databasesChanged {
 			text, tone = "The total is unchanged"+within, human.Plain
 		}
 		if r.LeftOut != 0 {
@@ -71,7 +72,7 @@ func (r *Report) headline() []human.Line {
 // describeUnusedSizes says which sizes the headline leaves out, although both inputs have them.
 func (r *Report) describeUnusedSizes() []human.Line {
 	if r.isGrowthOpen() {
-		return human.Say("Collections may have gained a further " + r.amount(r.doubtedGrowth) + "; --replication tells.")
+		return human.Say("Values may have gained a further " + r.amount(r.doubtedGrowth) + "; --replication tells.")
 	}
 	if missed := r.missedGrowth(); missed > 0 {
 		text := "used_memory has gained at least " + r.amount(missed) + " that the sizes of the keys do not show; --replication tells."

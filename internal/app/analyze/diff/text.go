@@ -30,9 +30,9 @@ func (r *Report) Document() *human.Document {
 		r.summary(),
 		grew,
 		shrank,
-		report.Detail(r.databasesSection()),
 		report.Detail(r.nodesSection()),
 		report.Detail(r.keysSection()),
+		report.Detail(r.databasesSection()),
 		report.Detail(r.inputsSection()),
 		report.Detail(r.assumptionsSection()),
 	}}

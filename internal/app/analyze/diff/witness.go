@@ -65,7 +65,7 @@ func (r *Report) hearWitness(pairs []prefixtree.Pair, a, b *keyset.Summary) (ref
 	case missing < 0:
 		r.doubtedGrowth = -missing // that may be freed buffers too
 		return true
-	case w.growth > max(r.Growth, 0)+countsFactor*growthByCounts(a, b): // a replica packs the same data more tightly
+	case !r.explainsWitness(pairs, a, b): // a replica packs the same data more tightly
 		r.doubtedGrowth = missing
 		return false
 	case leftOut > 0 && r.Growth+leftOut <= w.high:
@@ -78,6 +78,30 @@ func (r *Report) hearWitness(pairs []prefixtree.Pair, a, b *keyset.Summary) (ref
 	}
 	r.doubtedGrowth = max(missing, 0)
 	return false
+}
+
+// explainsWitness reports whether the known growth, new elements and longer strings explain the gain of used_memory.
+func (r *Report) explainsWitness(pairs []prefixtree.Pair, a, b *keyset.Summary) bool {
+	explained := max(r.Growth, 0) + countsFactor*growthByCounts(a, b)
+	if longer := r.leftOutOfStrings(pairs, a, b); longer > driftBytes {
+		return r.witness.low <= explained+longer
+	}
+	return r.witness.growth <= explained
+}
+
+// leftOutOfStrings returns the growth of strings that the tolerance hides. MEMORY USAGE does not miscount them.
+func (r *Report) leftOutOfStrings(pairs []prefixtree.Pair, a, b *keyset.Summary) float64 {
+	bytes := float64(totalOf(b, rdb.String).Bytes) - float64(totalOf(a, rdb.String).Bytes)
+	if len(pairs) == 0 {
+		return bytes - max(r.Growth, 0)
+	}
+	for i := range pairs {
+		if p := &pairs[i]; p.Old.Type() == rdb.String || p.New.Type() == rdb.String {
+			k, _ := r.kind(p)
+			bytes -= k.Growth
+		}
+	}
+	return bytes
 }
 
 // countsFactor is how many times the memory of old elements new ones may take, since a table
