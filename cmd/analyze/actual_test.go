@@ -45,3 +45,15 @@ func TestRealServersStandBesideAssumedNodes(t *testing.T) {
 		t.Errorf("two databases pass for servers: %+v", r.Actual)
 	}
 }
+
+func TestTheScreenShowsTheFullestOfManyServers(t *testing.T) {
+	args := []string{"keys"}
+	for i := range 8 {
+		s := dialServer(t, peer.Start(t))
+		for _, name := range []string{"user", "cart", "page", "feed", "mail", "file"} {
+			s.fillDB(0, fmt.Sprintf("%s:%d:", name, i), 20*(i+1), 200)
+		}
+		args = append(args, s.url)
+	}
+	expectOnScreen(t, args, `fullest of 8\)\n.*\n.* 960 +\d+ kB`)
+}

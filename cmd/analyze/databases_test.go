@@ -94,7 +94,8 @@ func TestKeysNamesThePatternsOfEachDatabase(t *testing.T) {
 	other = writeFile(t, "part", expect(t, []string{"keys", other, "--partial"}))
 	expectColumns(t, []string{"keys", other, sources["part"], format}, columns, "3 cart:* 50; 3 user:* 20; 0 user:* 200; 9 job:* 12")
 	expect(t, []string{"keys", sources["rdb"], writeFile(t, "list", "a\nb\n")}, "!Databases")
-	expectOnScreen(t, []string{"keys", s.url}, `Databases: 3 \(\d+ kB, led by cart:\*\), 0 `)
+	expectOnScreen(t, []string{"keys", s.url}, `Databases: db 3 \(\d+ kB, led by cart:\*\), db 0 `)
+	expectColumns(t, []string{"keys", s.url, format, "--db=3"}, columns, "3 cart:* 50; 3 user:* 20")
 }
 
 func TestDiffNamesTheDatabaseThatGrew(t *testing.T) {
@@ -116,6 +117,7 @@ func TestDiffNamesTheDatabaseThatGrew(t *testing.T) {
 	}
 	expect(t, []string{"diff", now["rdb"], s.url}, "!Database", "!By database") // the ways of measuring differ
 	expect(t, []string{"diff", s.url + "/0", s.url + "/3"}, "!By database")
+	expectColumns(t, []string{"diff", old["rdb"], now["rdb"], "--db=9", "--format=csv-databases"}, "database keys_after pattern", "9 400 job:*")
 	s.Text("SWAPDB", "3", "4")
 	expect(t, []string{"diff", now["rdb"], s.save()}, "The total is unchanged", "Database 4 grew the most: +")
 }
@@ -130,7 +132,9 @@ func TestTopEndsWithTheLargestKeyOfEachType(t *testing.T) {
 	expectColumns(t, []string{"top", s.url, "--by=elements", "--format=csv-types"}, "key elements", "long 3; ids 2")
 	expectColumns(t, []string{"top", s.url, "--top=1", "--format=csv"}, "key", "blob:1")
 	expect(t, []string{"top", s.save(), "testdata/version1.part"}, "!each type")
-	expectOnScreen(t, []string{"top", s.url}, `Largest key of each type\n(.*\n){3} set .* ids`)
+	expectOnScreen(t, []string{"top", s.save()}, `Largest key of each type\n(.*\n){3} set .* 0  ids`)
+	s.Text("ZADD", strings.Repeat("long:", 14), "1", "m")
+	expectOnScreen(t, []string{"top", s.save()}, `zset .*long…`, `^(.*\n){23}$`)
 }
 
 // The largest hash is too small for the ranking, and so like the others that a sample skips it.
@@ -142,6 +146,9 @@ func TestASampledScanFindsTheLargestKeyOfEachType(t *testing.T) {
 	bytes := s.Text("MEMORY", "USAGE", "user:20000")
 	if len(rows) != 2 || rows[1]["key"] != "user:20000" || rows[1]["memory_bytes"] != bytes {
 		t.Errorf("got %v, want user:20000 with %s bytes", rows, bytes)
+	}
+	if _, shown := inTerminal(t, "top", s.url, "--format=csv-types"); !strings.Contains(shown, "analyze: Types are sampled") {
+		t.Errorf("the caveat is missing:\n%s", shown)
 	}
 }
 
@@ -177,4 +184,18 @@ func TestSharesAreOfTheSelectedKeys(t *testing.T) {
 		expect(t, append([]string{"keys"}, args...), "100 % of the memory of the selected keys.", "memory (shares of the selected keys)")
 	}
 	expect(t, []string{"keys", s.url}, "!selected")
+	expect(t, []string{"keys", s.url, "--match=user:*"}, "Databases", "!of the db")
+	expect(t, []string{"keys", s.url, "--match=job:1"}, "1 key never expires")
+}
+
+func TestDatabasesLeaveRoomOnTheScreen(t *testing.T) {
+	s := startDatabases(t)
+	old := writeFile(t, "old.rdb", readFile(t, s.save()))
+	for db, prefix := range []string{"blob:", "page:", "feed:", "mail:", "file:"} {
+		s.fillDB(db, prefix, 1, 90000)
+	}
+	s.fillDB(3, "big:", 1, 2000000)
+	now := s.save()
+	expectOnScreen(t, []string{"diff", old, now}, "Big keys")
+	expectOnScreen(t, []string{"keys", now}, "Databases: db 3", "Balance of 3 assumed nodes")
 }

@@ -130,6 +130,12 @@ func (p *program) summarises(o outputFlags) bool {
 	return human.ScreenOf(p.stdout).Height > 0 && !p.whole && o.folder == ""
 }
 
+// fitsScreen reports whether a report and its notices fit the terminal.
+func (p *program) fitsScreen(r report.Report) bool {
+	style := human.ScreenOf(p.stdout)
+	return p.complete(r).Document(output.View{Medium: human.OnTerminal, Style: style}).Fits(style)
+}
+
 // complete adds what the program has read to a report, and returns it in all formats.
 func (p *program) complete(r report.Report) output.Report {
 	h := r.Head()

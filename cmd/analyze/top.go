@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -101,8 +100,7 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	if err != nil {
 		return err
 	}
-	screenRows := p.listed(o.output, math.MaxInt, 15)
-	o.top = min(o.top, screenRows)
+	o.top = p.listed(o.output, o.top, 15)
 	o.reading.ranked = o.top
 	o.reading.byLength = true
 	o.reading.lengths = o.by == "elements"
@@ -123,6 +121,11 @@ func (p *program) top(ctx context.Context, o *topOptions, inputs []string) error
 	if failure != nil {
 		return errors.Join(err, failure)
 	}
-	ranked.Fit(screenRows)
+	if p.summarises(o.output) {
+		ranked.Fit(func() bool { return p.fitsScreen(ranked) })
+	}
+	if o.output.format == "csv-types" && ranked.GuessedTypes > 0 {
+		p.say(top.TypesAreSampled)
+	}
 	return errors.Join(err, p.print(o.output, ranked))
 }

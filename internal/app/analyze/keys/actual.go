@@ -120,11 +120,22 @@ func (r *Report) actualSection() human.Section {
 	t := human.NewTable(noun, "keys", "bytes", "ops", "of "+skew.by, "× mean").Names(0).Named("actual")
 	for _, n := range nodes {
 		share := report.Share(load(n), total)
-		row := append([]human.Cell{human.Text("node", n.name())}, known.Loads(n.Keys, n.Bytes, n.Ops)...)
+		loads := known.Loads(n.Keys, n.Bytes, n.Ops)
+		if known.HasBytes {
+			loads[1].Text = human.Bytes(n.Bytes)
+		}
+		row := append([]human.Cell{human.Text("node", n.name())}, loads...)
 		t.Put(append(row, human.Value("load_share", share, human.Percent),
 			report.If(hasSkew, human.Value("skew_ratio", share*float64(len(nodes)), human.Ratio)).With("metric", skew.by))...)
 	}
-	s := human.Section{Role: human.Detail, Title: "The real " + noun + "s", Table: report.First(report.MaxNodeRows, t)}
+	rows := report.MaxNodeRows
+	if r.brief && r.serversLead() {
+		rows = min(rows, r.kindRows)
+	}
+	s := human.Section{Role: human.Detail, Title: "The real " + noun + "s", Table: report.First(rows, t)}
+	if len(nodes) > rows {
+		s.Title += fmt.Sprintf(" (the %d fullest of %s)", rows, human.Count(len(nodes)))
+	}
 	switch {
 	case !r.Assumed || len(nodes) < 2: // people have the table of nodes
 		s.Only = human.InCSV

@@ -151,7 +151,7 @@ func (r *Report) adviseKind(k *patterns.Node, allBytes float64) {
 		r.suggest(k.Name, forever, "%s of the %s %s never expire, though the others do: %s.", human.Count(k.Forever),
 			human.Counted(k.Keys, "key"), k.Name, human.Bytes(k.ForeverBytes))
 	case k.Forever > 0 && forever > temporaryNameShare && soundsTemporary(k.Name):
-		r.suggest(k.Name, forever, "%s %s never expire: %s (%s).", human.Counted(k.Forever, "key"), k.Name,
+		r.suggest(k.Name, forever, "%s %s %s: %s (%s).", human.Counted(k.Forever, "key"), k.Name, neverExpire(k.Forever),
 			human.Bytes(k.ForeverBytes), human.Percent(forever))
 	case nameBytes >= longNameBytes && nameShare > longNameShare:
 		r.suggest(k.Name, nameShare, "The names %s, %s each, take %s (%s).", k.Name, human.Bytes(nameBytes),

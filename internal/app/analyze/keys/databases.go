@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"unicode/utf8"
 
 	"slotbench/internal/app/analyze/patterns"
 	"slotbench/internal/app/analyze/report"
@@ -40,7 +41,12 @@ func (r *Report) databasesBy() keyset.Measure {
 
 // addDatabases lists the databases, the largest first, if several hold keys.
 func (r *Report) addDatabases(s *keyset.Summary, found *patterns.Counter) {
-	if found.Prefix != "" || len(found.DatabaseNumbers(s)) < 2 {
+	numbers := found.DatabaseNumbers(s)
+	if found.Prefix != "" || len(numbers) == 0 {
+		return
+	}
+	if len(numbers) == 1 {
+		r.onlyDB = &numbers[0]
 		return
 	}
 	by := r.databasesBy()
@@ -53,15 +59,22 @@ func (r *Report) addDatabases(s *keyset.Summary, found *patterns.Counter) {
 
 // databasesSection lists the databases with their largest patterns.
 func (r *Report) databasesSection() human.Section {
+	if r.onlyDB != nil {
+		return r.onlyDatabaseSection()
+	}
 	if len(r.Databases) == 0 {
 		return human.Section{}
 	}
 	if r.brief { // a table would seldom fit
-		return human.Section{Role: human.Detail, Gap: true, Lead: human.Say(r.summariseDatabases())}
+		return r.briefDatabasesSection()
 	}
 	s := human.Section{Title: "Databases" + r.ofSelection()}
 	databases := max(shownDatabases, r.kindRows)
-	t := human.NewTable("db", "share", "keys", "total", "largest patterns", "of the db", "±").Numbers(0).Names(4).Named("databases")
+	ofDatabase := "of the db"
+	if r.narrowed {
+		ofDatabase = "of total"
+	}
+	t := human.NewTable("db", "share", "keys", "total", "largest patterns", ofDatabase, "±").Numbers(0).Names(4).Named("databases")
 	for i, db := range r.Databases {
 		r.putDatabase(t, db)
 		if i < databases {
@@ -76,18 +89,41 @@ func (r *Report) databasesSection() human.Section {
 	return s
 }
 
-// summariseDatabases returns a sentence on the largest databases, and the largest pattern of each.
-func (r *Report) summariseDatabases() string {
+// onlyDatabaseSection returns the CSV of a single database. People have the table of patterns.
+func (r *Report) onlyDatabaseSection() human.Section {
+	db := databaseReport{DB: *r.onlyDB, Keys: r.Keys, Bytes: r.Bytes}
+	if r.Prefixes != nil && r.focus != keyset.Ops {
+		db.Patterns = r.Prefixes.Kinds[:min(len(r.Prefixes.Kinds), r.kindRows)]
+	}
+	t := human.Facts().Named("databases")
+	r.putDatabase(t, db)
+	return human.Section{Only: human.InCSV, Table: t}
+}
+
+// briefDatabasesSection names the largest databases. It takes one row if the balance of the nodes needs the others.
+func (r *Report) briefDatabasesSection() human.Section {
+	const columns = 80
+	crowded := len(r.Nodes) > 1
+	named := min(len(r.Databases), max(briefDatabases, r.kindRows))
+	text := r.summariseDatabases(named, true)
+	for ; crowded && named > 0 && utf8.RuneCountInString(text) > columns; named-- {
+		text = r.summariseDatabases(named, false)
+	}
+	return human.Section{Role: human.Detail, Gap: !crowded, Lead: human.Say(text)}
+}
+
+// summariseDatabases returns a sentence on the largest databases, which can name the largest pattern of each.
+func (r *Report) summariseDatabases(named int, withPatterns bool) string {
 	var parts []string
-	for _, db := range r.Databases[:min(len(r.Databases), max(briefDatabases, r.kindRows))] {
+	for _, db := range r.Databases[:named] {
 		holds := human.Counted(db.Keys, "key")
 		if r.databasesBy() == keyset.Bytes {
 			holds = human.Bytes(db.Bytes)
 		}
-		if len(db.Patterns) > 0 {
+		if withPatterns && len(db.Patterns) > 0 {
 			holds += ", led by " + report.Shorten(db.Patterns[0].Name)
 		}
-		parts = append(parts, fmt.Sprintf("%d (%s)", db.DB, holds))
+		parts = append(parts, fmt.Sprintf("db %d (%s)", db.DB, holds))
 	}
 	if rest := len(r.Databases) - len(parts); rest > 0 {
 		parts = append(parts, human.Count(rest)+" more")

@@ -89,6 +89,7 @@ type Report struct {
 	access     []string
 	whatIf     []string
 	details    bool // show everything
+	onlyDB     *int // set if one database holds all keys
 	brief      bool // as in Options
 	kindRows   int  // the largest number of kinds in the table
 

@@ -37,6 +37,7 @@ func (r *Report) Document() *human.Document {
 	if r.serversLead() {
 		add(actual)
 		actual = human.Section{}
+		treemap.Title = "Key patterns" // or it would seem to show the servers
 	}
 	balance := r.balanceSection()
 	if len(r.ByNodes) > 0 { // it is the answer
@@ -121,14 +122,14 @@ func (r *Report) lead() []human.Line {
 	if v := r.Values; v != nil {
 		for _, t := range v.TTLs {
 			if t.TTL == keyset.NoTTL.String() {
-				lines = append(lines, human.Say(r.describeTotal("never expire", t.Total, v.ForeverError))...)
+				lines = append(lines, human.Say(r.describeTotal(neverExpire(t.Keys), t.Total, v.ForeverError))...)
 			}
 			if t.TTL == keyset.Expired.String() && max(report.Share(t.Keys, r.Keys), report.Share(t.Bytes, r.Bytes)) >= notableExpiredShare {
 				lines = append(lines, human.Say(r.describeTotal("had already expired", t.Total, keyset.Total{}))...)
 			}
 		}
 		if v.Idle != nil && (v.Idle.Keys > 0 || r.Measured == 0) {
-			lines = append(lines, human.Say(r.describeTotal("were not used for 30 days", *v.Idle, v.IdleError))...)
+			lines = append(lines, human.Say(r.describeTotal(notUsed(v.Idle.Keys), *v.Idle, v.IdleError))...)
 		}
 	}
 	return slices.Concat(lines, r.usedMemory(), r.threadLead())
@@ -191,6 +192,22 @@ func (r *Report) ofSelection() string {
 		return ""
 	}
 	return " (shares" + ofSelectedKeys + ")"
+}
+
+// neverExpire returns the words that follow a number of keys without a time to live.
+func neverExpire(keys uint64) string {
+	if keys == 1 {
+		return "never expires"
+	}
+	return "never expire"
+}
+
+// notUsed returns the words that follow a number of idle keys.
+func notUsed(keys uint64) string {
+	if keys == 1 {
+		return "was not used for 30 days"
+	}
+	return "were not used for 30 days"
 }
 
 // describeTotal returns a sentence on some keys. Guesses may make their sums wrong

@@ -9,12 +9,15 @@ const (
 )
 
 // Shorten cuts the middle out of a name that is too long for a table.
-func Shorten(name string) string {
+func Shorten(name string) string { return ShortenTo(name, maxNameRunes) }
+
+// ShortenTo is Shorten with another limit, which must exceed headRunes.
+func ShortenTo(name string, limit int) string {
 	runes := []rune(name)
-	if len(runes) <= maxNameRunes {
+	if len(runes) <= limit {
 		return name
 	}
-	return string(runes[:headRunes]) + "…" + string(runes[len(runes)-(maxNameRunes-headRunes-1):])
+	return string(runes[:headRunes]) + "…" + string(runes[len(runes)-(limit-headRunes-1):])
 }
 
 // ShortenAll shortens the names of one table, so that different names stay

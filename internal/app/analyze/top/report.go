@@ -42,6 +42,8 @@ type Report struct {
 
 	Servers []footprint.Server `json:"servers,omitempty"` // the memory of running servers
 	Streams []keyset.Stream    `json:"streams,omitempty"` // what the largest streams hold
+
+	brief bool // the report must fit a screen
 }
 
 // Key is a ranked key. Its name is quoted in redis-cli's style if it is not
@@ -188,12 +190,17 @@ func (r *Report) allKeys() string {
 	return "all " + human.Counted(r.Keys, noun)
 }
 
-// shownDB returns the key's database, or "" for the default one.
-func (k *Key) shownDB() string {
-	if k.DB == nil || *k.DB == 0 {
+// needsDB reports whether some key is outside the default database.
+func needsDB(keys []Key) bool {
+	return slices.ContainsFunc(keys, func(k Key) bool { return k.DB != nil && *k.DB != 0 })
+}
+
+// shownDB returns the key's database if its table needs that column.
+func (k *Key) shownDB(needed bool) string {
+	if !needed {
 		return ""
 	}
-	return strconv.Itoa(*k.DB)
+	return formatOptional(k.DB, strconv.Itoa)
 }
 
 func (k *Key) shownName() string {
@@ -213,13 +220,14 @@ func (r *Report) Document() *human.Document {
 	if len(r.Top) == 0 {
 		t.PutHidden(report.If(false, new(Key).data()))
 	}
+	withDB := needsDB(r.Top)
 	var notes []human.Line
 	for _, k := range r.Top {
 		idle, key := "", k.shownName()
 		if k.Idle != nil && (r.RankedBy == "idle" || *k.Idle >= report.MinShownIdleSeconds) {
 			idle = report.Idle(*k.Idle)
 		}
-		t.Add(formatCount(k.Bytes), formatCount(k.Ops), formatCount(k.Elements), k.Type, formatOptional(k.TTL, formatTTL), idle, k.shownDB(),
+		t.Add(formatCount(k.Bytes), formatCount(k.Ops), formatCount(k.Elements), k.Type, formatOptional(k.TTL, formatTTL), idle, k.shownDB(withDB),
 			strconv.Itoa(k.Slot), key)
 		t.PutHidden(k.data())
 		for i := range r.Streams {

@@ -67,14 +67,24 @@ func (t *typeLeaders) sorted() (keys []rankedKey) {
 // showsTypes reports whether people see ByType. With one type, it repeats the ranking's first row.
 func (r *Report) showsTypes() bool { return len(r.ByType) > 1 }
 
+// TypesAreSampled is the caveat on ByType in a report with GuessedTypes.
+const TypesAreSampled = "Types are sampled among similar keys, which can miss a rare one; see --exact."
+
+// briefNameRunes is the room that 80 columns leave for a name in the table of types.
+const briefNameRunes = 40
+
 // typesSection returns the largest key of each type.
 func (r *Report) typesSection() human.Section {
 	t := human.NewTable("type", "bytes", "elements", "db", "key").Names(4).Named("types")
 	for _, k := range r.ByType {
-		t.Add(k.Type, formatCount(k.Bytes), formatCount(k.Elements), k.shownDB(), k.shownName())
+		name := k.shownName()
+		if r.brief {
+			name = report.ShortenTo(name, briefNameRunes)
+		}
+		t.Add(k.Type, formatCount(k.Bytes), formatCount(k.Elements), k.shownDB(needsDB(r.ByType)), name)
 		t.PutHidden(k.data())
 	}
-	if len(r.ByType) == 0 {
+	if len(r.Top) == 0 {
 		t.PutHidden(report.If(false, new(Key).data()))
 	}
 	s := human.Section{Title: "Largest key of each type", Table: t.WithoutEmpty()}
@@ -82,16 +92,16 @@ func (r *Report) typesSection() human.Section {
 		s.Only = human.InCSV
 	}
 	if r.GuessedTypes > 0 {
-		s.Notes = human.Say("Types are sampled among similar keys, which can miss a rare one; see --exact.")
+		s.Notes = human.Say(TypesAreSampled)
 	}
 	return s
 }
 
-// Fit shortens the ranking, so that it shares some rows of a screen with the largest key of each type.
-func (r *Report) Fit(rows int) {
-	const headRows, leastKeys = 3, 5
-	if r.showsTypes() {
-		rows -= headRows + len(r.ByType) + len(r.typesSection().Notes)
-		r.Top = r.Top[:min(len(r.Top), max(rows, leastKeys))]
+// Fit shortens the ranking until fits reports that it shares a screen with the largest key of each type.
+func (r *Report) Fit(fits func() bool) {
+	const leastKeys = 5
+	r.brief = true
+	for r.showsTypes() && len(r.Top) > leastKeys && !fits() {
+		r.Top = r.Top[:len(r.Top)-1]
 	}
 }
