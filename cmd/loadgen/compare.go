@@ -7,7 +7,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/experiment/sweep"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 	"slotbench/results/report"
@@ -81,7 +83,11 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 	if err := cmp.Or(o.refuseSystems(cmd, args), o.parseComparison(o.format, true)); err != nil {
 		return err
 	}
-	found, err := versus.CompareStored(args, cmd.ArgsLenAtDash(), o.names, o.metric, o.gates)
+	tests, warnings, err := storedTests(args, cmd.ArgsLenAtDash())
+	if err != nil {
+		return err
+	}
+	found, err := versus.CompareStored(tests, warnings, o.names, o.metric, o.gates)
 	if err != nil {
 		return err
 	}
@@ -94,6 +100,16 @@ func (o *compareOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return o.enforceCompared(o.program, o.format, found.Comparison.Gates)
+}
+
+// storedTests is versus.ReadTests, but also knows the folder of a sweep of several systems.
+func storedTests(args []string, dash int) ([]compare.Test, notice.List, error) {
+	if len(args) == 1 && dash < 0 {
+		if tests, err := sweep.ReadTests(args[0]); err != nil || len(tests) > 0 {
+			return tests, nil, err
+		}
+	}
+	return versus.ReadTests(args, dash)
 }
 
 // comparisonOptions holds the flags of all commands that compare sides.

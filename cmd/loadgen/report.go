@@ -74,7 +74,9 @@ func newReport(p *program) *cobra.Command {
 			p.screenRows = 0 // summaries name this command for the whole report
 			collects := (format == output.CSVSummary || format == "csv-"+tables.SheetName) && !files
 			if collects {
-				args = slices.Concat(lists.Map(args, testFolders)...)
+				if args, err = testFolders(p, args); err != nil {
+					return err
+				}
 			}
 			if reader := readerOf(args[0]); reader != nil && len(args) == 1 {
 				return reportExperiment(p, reader, args[0], format, files)
@@ -148,13 +150,24 @@ func resultsIn(dir string) []string {
 // holdsResults reports whether a folder has runs or experiments in its subfolders.
 func holdsResults(dir string) bool { return len(rundir.Below(dir, holdsResult)) > 0 }
 
-// testFolders returns the comparisons of a suite, or else the path itself. Collected rows have
+// testFolders replaces each suite among some paths by its comparisons. Collected rows have
 // the same columns, whether or not they are of a suite.
-func testFolders(path string) []string {
-	if versus.SuiteReader.Holds(path) {
-		return rundir.Below(path, versus.Reader.Holds)
+func testFolders(p *program, paths []string) (folders []string, err error) {
+	for _, path := range paths {
+		if !versus.SuiteReader.Holds(path) {
+			folders = append(folders, path)
+			continue
+		}
+		tests, warnings, err := versus.TestFolders(path)
+		if err != nil {
+			return nil, err
+		}
+		for _, text := range warnings.Texts() {
+			p.progress.Note(human.Clean(text))
+		}
+		folders = append(folders, tests...)
 	}
-	return []string{path}
+	return folders, nil
 }
 
 // holdsResult reports whether a folder holds a run or an experiment.

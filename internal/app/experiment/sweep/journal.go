@@ -85,11 +85,15 @@ func (j *journal) curveName(at place) string {
 	if len(j.Varied) == 1 {
 		return j.Systems[at.system]
 	}
-	var settings []string
+	return j.Systems[at.system] + " with " + strings.Join(j.settings(at)[1:], " and ")
+}
+
+// settings words each setting with its value at a place.
+func (j *journal) settings(at place) (texts []string) {
 	for i, value := range j.values(at) {
-		settings = append(settings, j.Varied[i].at(value))
+		texts = append(texts, j.Varied[i].at(value))
 	}
-	return j.Systems[at.system] + " with " + strings.Join(settings[1:], " and ")
+	return texts
 }
 
 func (j *journal) name(at place) string {

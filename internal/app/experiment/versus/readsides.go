@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -138,37 +137,17 @@ func runPaths(word string) ([]string, error) {
 	if !info.IsDir() || isRun(word) {
 		return []string{word}, nil
 	}
-	inside, _ := runsBelow(word, suiteDepth)
-	if len(inside) == 0 {
+	var inside contents
+	if err := inside.search(word, suiteDepth); err != nil {
+		return nil, err
+	}
+	if len(inside.runs) == 0 {
 		return nil, fmt.Errorf("%s: neither a run (no %s) nor a folder of runs", word, results.RunFile)
 	}
-	return inside, nil
+	return inside.runs, nil
 }
 
 func isRun(dir string) bool { return rundir.IsFile(filepath.Join(dir, results.RunFile)) }
-
-// suiteDepth allows a folder for each command, in it one for each test, and in that the runs.
-const suiteDepth = 3
-
-// runsBelow returns the runs in a folder or, only if it has none, those further down. unread
-// holds the folders whose runs it has left out for that reason.
-func runsBelow(dir string, depth int) (runs, unread []string) {
-	if depth == 0 || isRun(dir) {
-		return nil, nil
-	}
-	runs = rundir.Below(dir, isRun)
-	hasOwn := len(runs) > 0
-	for _, inner := range rundir.Below(dir, func(path string) bool { return filepath.Base(path) != experiment.PilotFolder }) {
-		switch deeper, left := runsBelow(inner, depth-1); {
-		case !hasOwn:
-			runs = append(runs, deeper...)
-			unread = append(unread, left...)
-		case len(deeper) > 0:
-			unread = append(unread, inner)
-		}
-	}
-	return runs, unread
-}
 
 // grouped groups runs by configuration and target, and returns a side for each
 // group.

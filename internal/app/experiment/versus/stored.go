@@ -1,26 +1,19 @@
 package versus
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/run/rundir"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/results/compare"
-	"slotbench/results/tables"
 )
 
-var foldersLeftOut = notice.Define("folders_left_out", notice.Warning)
-
-// CompareStored compares the runs that the arguments of a command name, test by test, and applies
-// the gates. readSides describes words and dash. names replaces the names of the first sides.
-func CompareStored(words []string, dash int, names []string, primary *compare.Metric, gates []compare.Gate) (*Report, error) {
-	tests, warnings, err := readTests(words, dash)
-	if err != nil {
-		return nil, err
-	}
+// CompareStored compares stored runs, test by test, and applies the gates. warnings are
+// those of ReadTests. names replaces the names of the first sides.
+func CompareStored(tests []compare.Test, warnings notice.List, names []string, primary *compare.Metric, gates []compare.Gate) (*Report, error) {
 	for _, t := range tests {
 		if err := RenameSides(t.Sides, names); err != nil {
 			return nil, err
@@ -30,9 +23,13 @@ func CompareStored(words []string, dash int, names []string, primary *compare.Me
 	if err != nil {
 		return nil, app.Usage(err)
 	}
+	addWarnings(c, warnings)
+	return &Report{Comparison: c, Sides: tests[0].Sides}, nil
+}
+
+func addWarnings(c *compare.Comparison, warnings notice.List) {
 	c.Notices = slices.Concat(warnings, c.Notices)
 	c.Warnings = slices.Insert(c.Warnings, 0, warnings.Texts()...)
-	return &Report{Comparison: c, Sides: tests[0].Sides}, nil
 }
 
 func compareTests(tests []compare.Test, primary *compare.Metric, gates []compare.Gate) (*compare.Comparison, error) {
@@ -46,15 +43,12 @@ func compareTests(tests []compare.Test, primary *compare.Metric, gates []compare
 	return c, err
 }
 
-// readTests returns at least one test, and warns of the runs that it has left out.
-func readTests(words []string, dash int) (tests []compare.Test, warnings notice.List, err error) {
+// ReadTests returns the tests that the arguments of a command name, which are at least one, and
+// warns of the runs that it has left out. readSides describes words and dash.
+func ReadTests(words []string, dash int) (tests []compare.Test, warnings notice.List, err error) {
 	oneFolder := len(words) == 1 && dash < 0
-	if oneFolder && holdsOnlyComparisons(words[0]) {
-		s, err := suiteIn(words[0])
-		if err == nil {
-			tests, err = s.read(words[0])
-		}
-		return tests, nil, err
+	if oneFolder && !Reader.Holds(words[0]) && slices.ContainsFunc(pathsOf(words), hasOnlyDeeperRuns) {
+		return readComparisons(words[0])
 	}
 	sides, err := readSides(words, dash)
 	if err != nil {
@@ -64,26 +58,47 @@ func readTests(words []string, dash int) (tests []compare.Test, warnings notice.
 	if !oneFolder { // each side of one folder holds repetitions already
 		tests, warnings = testsOf(sides)
 	}
-	if left := slices.Concat(lists.Map(words, unreadFolders)...); len(left) > 0 {
-		warnings.Addf(foldersLeftOut, "folders of runs next to single runs are left out: %s; to include them, name the folders, as in A/*/ -- B/*/",
-			tables.Distinct(left))
+	var found contents
+	for _, path := range pathsOf(words) {
+		if err := found.search(path, suiteDepth); err != nil {
+			return nil, nil, err
+		}
 	}
-	return tests, warnings, nil
+	return found.withGaps(tests), slices.Concat(warnings, found.warnings()), nil
 }
 
-func holdsOnlyComparisons(dir string) bool {
-	return !isRun(dir) && len(rundir.Below(dir, isRun)) == 0 && len(rundir.Below(dir, Reader.Holds)) > 0
+// readComparisons is ReadTests for one folder without runs of its own. Only comparisons
+// say which of the runs further down are the baseline's, so it refuses anything else.
+func readComparisons(dir string) ([]compare.Test, notice.List, error) {
+	var found contents
+	listed, err := found.comparisonsIn(dir, suiteDepth)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !holdsSuite(dir) && !slices.ContainsFunc(listed, func(t SuiteTest) bool { return comparesSystems(filepath.Join(dir, t.Folder)) }) {
+		return nil, nil, app.Usagef("%s: neither a run nor a folder of runs: name the subfolder of each system, with the baseline first", dir)
+	}
+	tests, err := Suite{Tests: listed}.read(dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	return found.withGaps(tests), found.warnings(), nil
 }
 
-// unreadFolders returns the folders of runs that lie below an argument, but are no part of its side.
-func unreadFolders(word string) (left []string) {
-	dirs, _ := filepath.Glob(word) // a name that is no valid pattern stands for itself
-	if len(dirs) == 0 {
-		dirs = []string{word}
+// comparesSystems reports whether a folder holds a comparison with more than one side.
+func comparesSystems(dir string) bool {
+	var o order
+	return rundir.ReadJSON(filepath.Join(dir, OrderFile), &o) == nil && len(o.Sides) > 1
+}
+
+// pathsOf returns the paths that arguments name, directly or as patterns.
+func pathsOf(words []string) (paths []string) {
+	for _, word := range words {
+		matches := []string{word}
+		if _, err := os.Stat(word); err != nil {
+			matches, _ = filepath.Glob(word) // readSides reports a bad pattern
+		}
+		paths = append(paths, matches...)
 	}
-	for _, dir := range dirs {
-		_, unread := runsBelow(dir, suiteDepth)
-		left = append(left, unread...)
-	}
-	return left
+	return paths
 }

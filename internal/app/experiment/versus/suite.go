@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/results/compare"
 )
 
@@ -69,17 +70,37 @@ func ReadSuite(dir string) (*Report, error) {
 	if err != nil {
 		return nil, app.Usagef("%s: %w", dir, err)
 	}
+	left := contents{foreign: s.unlisted(dir)}
+	addWarnings(c, left.warnings())
 	return &Report{Comparison: c, Folder: dir}, nil
 }
 
-// suiteIn returns the Suite of a folder. Without a list, each comparison in the folder is a test.
-func suiteIn(dir string) (s Suite, err error) {
-	if !holdsSuite(dir) {
-		for _, path := range rundir.Below(dir, Reader.Holds) {
-			s.Tests = append(s.Tests, SuiteTest{Name: filepath.Base(path), Folder: filepath.Base(path)})
-		}
-		return s, nil
+// TestFolders returns the comparisons that the Suite in a folder lists, and warns of the others.
+func TestFolders(dir string) ([]string, notice.List, error) {
+	s, err := suiteIn(dir)
+	if err != nil {
+		return nil, nil, err
 	}
+	listed := lists.Where(s.folders(dir), Reader.Holds)
+	if len(listed) == 0 {
+		return nil, nil, app.Usagef("%s: no test has a run", dir)
+	}
+	left := contents{foreign: s.unlisted(dir)}
+	return listed, left.warnings(), nil
+}
+
+func (s Suite) folders(dir string) []string {
+	return lists.Map(s.Tests, func(t SuiteTest) string { return filepath.Join(dir, t.Folder) })
+}
+
+// unlisted returns the comparisons that other commands have left in the suite's folder.
+func (s Suite) unlisted(dir string) []string {
+	listed := s.folders(dir)
+	return rundir.Below(dir, func(path string) bool { return Reader.Holds(path) && !slices.Contains(listed, path) })
+}
+
+// suiteIn returns the Suite of a folder.
+func suiteIn(dir string) (s Suite, err error) {
 	path := filepath.Join(dir, suiteFile)
 	switch err := rundir.ReadJSON(path, &s); {
 	case err != nil:
@@ -127,7 +148,7 @@ func (s Suite) read(dir string) ([]compare.Test, error) {
 	}
 	for i := range tests {
 		if tests[i].Sides == nil {
-			tests[i].Sides = lists.Map(first.Sides, func(s compare.Side) compare.Side { return compare.Side{Name: s.Name} })
+			tests[i].Sides = withoutRuns(first.Sides)
 		}
 	}
 	return numberSameTests(tests), nil
