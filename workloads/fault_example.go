@@ -1,6 +1,10 @@
 package workloads
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+)
 
 // smallFile is a complete workload file.
 const smallFile = `name: shop
@@ -23,17 +27,19 @@ commands:
 preload:
   - send: [{command: "HSET user:{n} visits 0"}]`
 
-// furtherFields holds examples of the fields with a structure that smallFile lacks.
+// furtherFields holds examples of the fields with a structure that both files lack.
 var furtherFields = map[string]string{
 	"run":    "run: {connections: 50, rate: 10k, duration: 30s}",
 	"events": "events:\n  - at=5s kill node=1 for=2s",
 }
 
 // exampleFor returns a valid file to show next to a fault in a field such as "families[1].key".
-func exampleFor(field string) string {
+// It has the syntax of the faulty file, whose body is nil if it could not be read.
+func exampleFor(body ast.Node, field string) string {
 	top := field[:strings.IndexAny(field+".", ".[")]
-	if top == "commands" || top == "preload" {
-		return commandsFile
+	file := smallFile
+	if top == "commands" || top == "preload" || fieldIn(body, "commands") != nil {
+		file = commandsFile
 	}
-	return strings.TrimSpace(smallFile + "\n" + furtherFields[top])
+	return strings.TrimSpace(file + "\n" + furtherFields[top])
 }

@@ -1,6 +1,9 @@
 package workloads
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestFaultsNameTheOtherSyntax(t *testing.T) {
 	for line, want := range map[string]string{
@@ -32,4 +35,25 @@ func TestFaultsNameTheOtherSyntax(t *testing.T) {
 	} {
 		checkFault(t, "keys: 5\nfamilies: [{name: f, key: 'f:%d'}]\noperations:\n  - "+operation, want)
 	}
+}
+
+func TestFaultsOutsideCommandsKeepTheirSyntax(t *testing.T) {
+	const call = "commands: {send: [{command: 'EVALSHA {script:a} 1 k'}]}"
+	for file, want := range map[string]string{
+		"commands: {send: [{command: 'INCR {key}'}]}":  "keys: is missing",
+		"commands: {scripts: {a: return 1}}":           "belongs at the top level",
+		"scripts: {a: return 1, b: return 2}\n" + call: "is not called",
+		"scripts: {a: lua/limiter.lua}\n" + call:       "want the script's source",
+		"run: fast\n" + call:                           "run: {connections",
+	} {
+		_, err := Parse("test", []byte("name: test\n"+file))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Fatalf("%s: %v, want %q", file, err, want)
+		}
+		_, example, _ := strings.Cut(err.Error(), exampleHeading)
+		if spec, err := Parse("example", []byte(example)); err != nil || spec.Commands == nil {
+			t.Errorf("%s: want a valid example with commands (%v):%s", file, err, example)
+		}
+	}
+	checkFault(t, "scripts: {a: return 1 -- limiter.lua}\n"+call, "")
 }

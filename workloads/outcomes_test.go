@@ -117,6 +117,26 @@ func TestRefusedOutcomes(t *testing.T) {
 	}
 }
 
+func TestMisspelledRepliesAreRefusedUnlessQuoted(t *testing.T) {
+	for value, want := range map[string]string{
+		"true":  "write 1,",
+		"False": "write null,",
+		"nil":   "write null,",
+		"(nil)": "write null,",
+		"0|nil": "write {null},",
+		"1-10":  "no ranges",
+		"1..10": "no ranges",
+		"<=10":  "no ranges",
+		"-1":    "",
+		"0|-1":  "",
+		"1 -1":  "",
+	} {
+		checkFault(t, pingWith("{a: "+value+"}"), want)
+		checkFault(t, pingWith("{a: '"+value+"'}"), "")
+		checkFault(t, pingWith(`{a: "`+value+`"}`), "")
+	}
+}
+
 func FuzzOutcomes(f *testing.F) {
 	f.Add(`{a: 1, b: "0 1|{null}", c: "{any}", d: ""}`, "*2\r\n:0\r\n#t\r\n")
 	f.Add(`[{name: a, reply: OK}]`, "%1\r\n*0\r\n")

@@ -26,8 +26,9 @@ import (
 // Parse reads a workload file. The error is a *Faults with the line and column
 // of each fault. file is the file name to use in the error.
 func Parse(file string, data []byte) (*Spec, error) {
+	var body ast.Node
 	refuse := func(fault Fault) (*Spec, error) {
-		return nil, &Faults{File: file, List: []Fault{fault}, example: exampleFor(fault.Field)}
+		return nil, &Faults{File: file, List: []Fault{fault}, example: exampleFor(body, fault.Field)}
 	}
 	if _, _, isRDB := rdb.Magic(data); isRDB {
 		return nil, &Faults{File: file, List: []Fault{{Problem: "is an RDB file, not a workload; make one from it: analyze fit " + shell.Path(file) + " > workload.yaml"}}}
@@ -47,7 +48,7 @@ func Parse(file string, data []byte) (*Spec, error) {
 	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
 		return refuse(Fault{Problem: fmt.Sprintf("holds %d YAML documents; want one, with name, keys, families and operations", nonEmpty(tree))})
 	}
-	body := tree.Docs[0].Body
+	body = tree.Docs[0].Body
 	scaleNumbers(body)
 	if aliases := ast.Filter(ast.AliasType, body); len(aliases) > 0 {
 		return refuse(faultAt(body, aliases[0].GetToken(), "aliases are not supported; write the value out"))
@@ -69,7 +70,7 @@ func Parse(file string, data []byte) (*Spec, error) {
 			locate(tree, &found.List[i])
 		}
 		found.File = file
-		found.example = exampleFor(found.List[0].Field)
+		found.example = exampleFor(body, found.List[0].Field)
 		return nil, found
 	}
 	return spec, nil
@@ -240,6 +241,9 @@ func locate(tree *ast.File, fault *Fault) {
 // unknownField returns an error message for the unknown field at a token, with
 // the most similar known name.
 func unknownField(at *token.Token) string {
+	if at.Value == "scripts" {
+		return "belongs at the top level of the file, next to name; move it there"
+	}
 	best := human.ClosestName(at.Value, fieldNames(reflect.TypeFor[Spec](), nil))
 	if best == "" || best == at.Value {
 		return fmt.Sprintf("there is no field %q here; `loadgen help workload-format` describes the format", clip(at.Value))

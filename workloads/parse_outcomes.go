@@ -1,7 +1,9 @@
 package workloads
 
 import (
+	"fmt"
 	"regexp"
+	"strings"
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
@@ -29,6 +31,9 @@ func spellOutOutcomes(body ast.Node) *Fault {
 		list.SetPath(mapping.GetPath())
 		for _, outcome := range mapping.Values {
 			name := outcome.Key.GetToken()
+			if problem := misspelledReply(outcome.Value.GetToken()); problem != "" {
+				return new(faultAt(body, name, problem))
+			}
 			reply, ok := replyOfOutcome(outcome)
 			if !ok {
 				return new(faultAt(body, name, "is not a reply; "+wantOutcomes))
@@ -38,6 +43,36 @@ func spellOutOutcomes(body ast.Node) *Fault {
 		field.Value = list
 	}
 	return nil
+}
+
+// spellingOfReply holds what to write for the values of Lua and redis-cli that no server sends as text.
+var spellingOfReply = map[string]string{
+	"true":  "a script's true arrives as 1: write 1",
+	"false": "a script's false arrives as a null: write null",
+	"nil":   "a missing value is spelled null: write null",
+}
+
+// rangeOfReplies matches ranges such as 1-10, 1..10 and <=10.
+var rangeOfReplies = regexp.MustCompile(`^(-?\d+(-| - |\.\.)|[<>]=? ?)-?\d+$`)
+
+// misspelledReply returns the problem of an unquoted value that was hardly meant as a text, or "".
+func misspelledReply(written *token.Token) string {
+	if written.Type == token.SingleQuoteType || written.Type == token.DoubleQuoteType {
+		return ""
+	}
+	for reply := range strings.SplitSeq(written.Value, "|") {
+		advice := spellingOfReply[strings.ToLower(strings.Trim(reply, "()"))]
+		if rangeOfReplies.MatchString(reply) {
+			advice = `there are no ranges: list the replies, as in "1|2|3"`
+		}
+		if reply != written.Value { // among alternatives, null would be a text too
+			advice = strings.Replace(advice, "write null", `write {null}, as in "0|{null}"`, 1)
+		}
+		if advice != "" {
+			return fmt.Sprintf("has %s, but %s, or %q in quotes for that text", clip(reply), advice, clip(written.Value))
+		}
+	}
+	return ""
 }
 
 // isSpelledOut reports whether outcomes are a list of NamedReply, as in a Spec that a program has written.

@@ -75,7 +75,7 @@ func TestFaultsHavePositions(t *testing.T) {
 		{"weight: 90", "weigth: 90", `f.yaml:14:20: operations[0].weigth: there is no field "weigth"; did you mean "weight"?`},
 		{"run:\n", "frobnicate: 1\nrun:\n", `f.yaml:17:1: frobnicate: there is no field "frobnicate" here; ` + "`loadgen help workload-format` describes the format"},
 		{"keys: 1000", "keys: lots", `f.yaml:2:7: keys: is not a whole number in range`},
-		{"keys: 1000", "keys: 0", `f.yaml:2:7: keys: is 0; want the number of keys`},
+		{"keys: 1000", "keys: 0", `f.yaml:2:7: keys: is missing or 0; want the number of keys`},
 		{"keys: 1000", "keys: [1]", `f.yaml:2:7: keys: `},
 		{"exponent: 0.99", "exponent: -1", `f.yaml:3:36: popularity.exponent: is -1; want a number from 0`},
 		{"exponent: 0.99", "mean: 0.5", `popularity.mean: has no meaning for kind zipf`},

@@ -37,7 +37,8 @@ func (s *Spec) faults() *Faults {
 		f.File = "workload"
 		f.add("name", "is missing; give the workload a name")
 	}
-	f.addIf(s.Keys < 1 || s.Keys > MaxKeys, "keys", "is %d; want the number of keys, from 1 to %d", s.Keys, int64(MaxKeys))
+	f.addIf(s.Keys == 0, "keys", "is missing or 0; want the number of keys in the file, such as `keys: 100k`, which --keys can then override")
+	f.addIf(s.Keys < 0 || s.Keys > MaxKeys, "keys", "is %d; want the number of keys, from 1 to %d", s.Keys, int64(MaxKeys))
 	f.addIf(strings.ContainsAny(s.Prefix, "{}"), "prefix", "%q has a brace, which would make a hash tag; use a different character", s.Prefix)
 	f.addIf(len(s.Prefix) > MaxTemplateBytes, "prefix", "is %d bytes long, the limit is %d", len(s.Prefix), MaxTemplateBytes)
 	if s.Slot != nil && int(*s.Slot) >= int(slot.DefaultCount) {
@@ -451,12 +452,20 @@ func (s *Spec) validateScripts(f *Faults) {
 			f.add("scripts", "has the name %q; want one without spaces, dots, colons and brackets", clip(name))
 		case strings.TrimSpace(source) == "":
 			f.add("scripts."+name, "is empty; write Lua, such as return redis.call('GET', KEYS[1])")
+		case isLuaFileName(source):
+			f.add("scripts."+name, "is the name of a file; want the script's source: write `%s: |`, and indent the Lua below it", name)
 		case len(source) > MaxScriptBytes:
 			f.add("scripts."+name, "is %d bytes long, the limit is %d", len(source), MaxScriptBytes)
 		case !s.callsScript(name):
 			f.add("scripts."+name, "is not called by any operation or line; call it with EVALSHA {script:%s} 1 {key}, or leave it out", name)
 		}
 	}
+}
+
+// isLuaFileName reports whether the source of a script is only a path such as lua/limiter.lua.
+func isLuaFileName(source string) bool {
+	words := strings.Fields(source)
+	return len(words) == 1 && strings.HasSuffix(words[0], ".lua")
 }
 
 // callsScript reports whether an operation or a line calls the script.

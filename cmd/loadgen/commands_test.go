@@ -85,6 +85,7 @@ func TestCommandsLeaveOtherKeys(t *testing.T) {
 	s.run(beside+"--keep --key-prefix '' --command 'GET user:1'", 0, `"hits": 400`)
 
 	s.run(beside+"--command 'HGETALL {key}'", exitUsage, "add a --preload")
+	s.run(beside+"--command 'HGET {key} {field}'", exitUsage, "has {field}")
 	s.run(beside+"--keep --key-prefix '' --command 'DEL user:{n}'", exitUsage, `holds the key "user:1"`)
 	s.run(beside+"--keep --key-prefix '' --command 'LPOP jobs'", exitUsage, `holds the key "jobs"`)
 	s.run(beside+`--command "EVAL 'return redis.call(\"DEL\", \"jobs\")' 0"`, exitUsage, "add --overwrite")

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -55,7 +56,7 @@ func (o *Options) commandSpec() (*workloads.Spec, error) {
 	} else if len(preload) == 0 && (o.KeyPrefix == nil || (*o.KeyPrefix != "" && !o.Overwrite)) { // otherwise the keys may be the user's
 		var err error
 		if preload, err = guessPreload(texts); err != nil && !o.Reuse {
-			return nil, err
+			return nil, cmp.Or(commandFaults(spec, texts, nil), err) // no preload helps a faulty command
 		}
 	}
 	for _, text := range preload {
