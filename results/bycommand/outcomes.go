@@ -1,7 +1,12 @@
 package bycommand
 
 import (
+	"fmt"
+	"slices"
+
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/results"
 	"slotbench/results/combine"
 )
 
@@ -11,8 +16,10 @@ const OutcomesName = "outcomes"
 // Outcomes returns a row for each system, command and name of its replies. The counts are sums over
 // the system's runs. The only system of a report needs no name.
 func Outcomes(systems []System) human.Section {
-	t := human.NewTable("", "command", "outcome", "replies", "share").Texts(1, 2)
+	t := human.NewTable("", "command", "outcome", "replies", "share").Texts(1, 2).Shortening(0, 1, 2)
+	var runs []*results.Record
 	for _, s := range systems {
+		runs = append(runs, s.Runs...)
 		system := human.Shown("")
 		if s.Name != "" {
 			system = human.Text("system", s.Name)
@@ -26,9 +33,33 @@ func Outcomes(systems []System) human.Section {
 		return human.Section{}
 	}
 	section := human.Section{ID: OutcomesName, Gap: true, Table: t.Named(OutcomesName).WithoutEmpty()}
+	section.Notes = unmatchedNotes(runs)
+	if slices.ContainsFunc(runs, hasUncountedRequests) {
+		section.Notes = append(section.Notes, human.Line{Text: uncountedNote})
+	}
 	if systems[0].Name != "" {
 		section.Title = "Outcomes by command"
 		section.Role = human.Answer
 	}
 	return section
+}
+
+// uncountedNote explains why a limiter may allow nothing: its quota was gone before the measurement.
+const uncountedNote = "Uncounted earlier requests may have changed keys; avoid: --rate N --warmup 0s"
+
+// hasUncountedRequests reports whether a run with outcomes sent its load before the measurement too.
+func hasUncountedRequests(rec *results.Record) bool {
+	return len(rec.Totals.Outcomes) > 0 && (rec.Probe != nil || rec.Config.WarmupSeconds > 0)
+}
+
+// unmatchedNotes returns a note about the commands whose replies were all "other", if there are any.
+func unmatchedNotes(runs []*results.Record) []human.Line {
+	unmatched := lists.Where(combine.Outcomes(runs), func(o results.OutcomeCount) bool {
+		return o.Name == "other" && lists.ValueOr(o.Share, 0) == 1
+	})
+	if len(unmatched) == 0 {
+		return nil
+	}
+	commands := lists.Map(unmatched, func(o results.OutcomeCount) string { return o.Operation })
+	return human.Say(fmt.Sprintf("No reply to %s matched an outcome; the form is NAME: REPLY, as in ok: 1", human.Enumerate(commands, "or")))
 }

@@ -43,6 +43,50 @@ func TestOutcomesInEachFormat(t *testing.T) {
 	}
 }
 
+func TestNotesOnOutcomes(t *testing.T) {
+	for _, c := range []struct {
+		allowed              int64
+		warmupSeconds        float64
+		probe                *results.Phase
+		unmatched, uncounted bool
+	}{
+		{allowed: 1},
+		{allowed: 0, unmatched: true},
+		{allowed: 1, warmupSeconds: 2, uncounted: true},
+		{allowed: 1, probe: &results.Phase{}, uncounted: true},
+	} {
+		rec := withOutcomes(c.allowed, 1e6)
+		rec.Config.WarmupSeconds = c.warmupSeconds
+		rec.Probe = c.probe
+		for _, height := range []int{0, 10} {
+			text := summary(t, rec, Options{Height: height})
+			if strings.Contains(text, "No reply to take matched") != c.unmatched || strings.Contains(text, "--warmup 0s") != c.uncounted {
+				t.Errorf("want %+v in\n%s", c, text)
+			}
+		}
+	}
+}
+
+func TestLongOutcomesKeepTheirCounts(t *testing.T) {
+	rec := withOutcomes(900, 100)
+	rec.Totals.Outcomes[0].Name = "rejected with too many requests"
+	rec.Totals.Outcomes[0].Operation = "token bucket of the public checkout API"
+	check := func(width int, want string) {
+		t.Helper()
+		if text := summary(t, rec, Options{Width: width, Height: 10}); !strings.Contains(singleSpaced(text), want) {
+			t.Errorf("no %q in\n%s", want, text)
+		}
+	}
+	check(80, "requests 900 100 %")
+	var wide strings.Builder
+	if err := Table(&wide, rec, Options{Width: 120}); err != nil || !strings.Contains(wide.String(), "public checkout API  rejected with too many") {
+		t.Errorf("names that fit are shortened (%v):\n%s", err, &wide)
+	}
+	rec.Totals.Outcomes[1].Operation = "token bucket of the mobile checkout API" // differs only in the middle
+	check(72, "token bucket of the m")
+	check(72, "API other 100 100 %")
+}
+
 func TestOutcomesOfRunsAreAddedUp(t *testing.T) {
 	runs := []*results.Record{withOutcomes(90, 10), withOutcomes(10, 890)}
 	rows := bycommand.Outcomes([]bycommand.System{{Name: "A", Runs: runs}, {Name: "B", Runs: runs[:1]}}).Table.Rows

@@ -99,7 +99,7 @@ const fewRows = 6
 // shortened returns a section with only the first rows of its table, if the screen has no room for all.
 func shortened(s human.Section, room squeeze, thing string) human.Section {
 	if s.Table != nil && room >= withFewRows {
-		s.Notes = more(fewRows, len(s.Table.Rows), thing)
+		s.Notes = append(more(fewRows, len(s.Table.Rows), thing), s.Notes...)
 		s.Table = firstRows(fewRows, s.Table)
 	}
 	return s

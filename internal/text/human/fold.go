@@ -16,7 +16,7 @@ const columnGap = 2
 const minWrapped = 24
 
 // Fits reports whether a terminal of that width shows the table without folding it.
-func (t *Table) Fits(width int) bool { return len(t.folded(width)) == 1 }
+func (t *Table) Fits(width int) bool { return len(t.shortened(width).folded(width)) == 1 }
 
 // folded splits a table that is wider than width into several tables, which are
 // shown one below another. Each begins with the first column. A width of 0 means

@@ -24,6 +24,8 @@ const (
 type Column struct {
 	Head string
 	Kind ColumnKind
+
+	shortens bool // see Table.Shortening
 }
 
 // Table holds rows of cells. Each row has as many cells as there are columns.
@@ -127,7 +129,7 @@ func (t *Table) cleaned() *Table {
 		return nil
 	}
 	return &Table{
-		Columns: lists.Map(t.Columns, func(c Column) Column { return Column{Clean(c.Head), c.Kind} }),
+		Columns: lists.Map(t.Columns, func(c Column) Column { return Column{Clean(c.Head), c.Kind, c.shortens} }),
 		Rows:    lists.Map(t.Rows, func(row []string) []string { return lists.Map(row, Clean) }),
 		Main:    t.Main,
 	}

@@ -105,7 +105,7 @@ func (p *printer) sections(sections []Section) {
 		}
 		p.charts(s)
 		if s.Table != nil {
-			for _, part := range s.Table.folded(p.tableWidth) {
+			for _, part := range s.Table.shortened(p.tableWidth).folded(p.tableWidth) {
 				p.out.WriteString(terminalLayout(part.Columns, part.Heads(), part.fitted(p.Width)))
 			}
 		}
