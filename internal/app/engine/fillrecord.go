@@ -53,6 +53,16 @@ func (e *engine) fill(m *measurement, parts []part) {
 	}
 }
 
+// existingKeysFlags make a load read the keys that a server holds.
+const existingKeysFlags = "--allow-data --keep --key-prefix ''"
+
+// noteFixedKeys warns if the user may take the run's fixed keys for keys that the server holds.
+func (e *engine) noteFixedKeys() {
+	if len(e.FixedKeys) > 0 && e.statement.Shared {
+		e.rec.Notify(fixedKeysPrefixed.Newf("the run reads its own %.40q, preloaded under a prefix: to read your keys, use %s", e.FixedKeys[0], existingKeysFlags))
+	}
+}
+
 // noteEmptyReads warns if no read of a load has found a key, and nothing writes those keys.
 func (e *engine) noteEmptyReads(t *results.Totals) {
 	// A reply that fits a hit too, such as a null from HGET, is a miss if no other keys have the prefix.
@@ -61,7 +71,11 @@ func (e *engine) noteEmptyReads(t *results.Totals) {
 		return
 	}
 	if e.workload.ReadsUnwrittenKeys() && len(e.rec.Notices.Of(keysUnwritten)) == 0 {
-		e.rec.Notify(keysUnwritten.New("all reads were empty, since nothing writes their keys: " + e.PreloadAdvice))
+		text := "all reads were empty, since nothing writes their keys: " + e.PreloadAdvice
+		if e.target.Attached() && !e.GivenPrefix && e.traffic.traits().prefix != "" {
+			text += ". The run's prefix hides existing keys: to read them, use " + existingKeysFlags
+		}
+		e.rec.Notify(keysUnwritten.New(text))
 	}
 }
 

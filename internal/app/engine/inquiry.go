@@ -15,8 +15,11 @@ type Inquiry struct {
 	Dry     bool // leave out the checks that may write: those of the permissions and of the lock
 }
 
-// Admits reports whether the plan passes the checks that depend on what it writes.
+// Admits reports whether the plan passes the checks that depend on what it writes. Of the user's
+// consent only --allow-data counts, since the rest was not given for these writes.
 func (q Inquiry) Admits(ctx context.Context, plan Plan) bool {
+	plan.AllowEviction = false
+	plan.Overwrite = false
 	plan.Migrate = 0
 	plan.Events = nil
 	e, err := surveyed(ctx, plan, q.Session)

@@ -28,6 +28,7 @@ var (
 	workloadDoubt          = notice.Define("workload_doubt", notice.Warning)
 	keysNotReset           = notice.Define("keys_not_reset", notice.Warning)
 	keysUnwritten          = notice.Define("keys_unwritten", notice.Warning)
+	fixedKeysPrefixed      = notice.Define("fixed_keys_prefixed", notice.Warning)
 	cacheCold              = notice.Define("cache_cold", notice.Warning, "hits")
 	proxyBypassed          = notice.Define("proxy_bypassed", notice.Warning)
 )

@@ -202,6 +202,8 @@ type Plan struct {
 	// GivenPrefix is true if the user chose Prefix, so that other keys may
 	// have it.
 	GivenPrefix bool
+	// FixedKeys names, without Prefix, the keys that the preload writes although the user has not asked for it.
+	FixedKeys []string
 	// PreloadAdvice says what to do if the load reads only keys that nothing writes. It is "" if
 	// the user has chosen such a load.
 	PreloadAdvice string

@@ -113,6 +113,7 @@ func (e *engine) survey(ctx context.Context, about targets.Description) (err err
 	if err := e.state(ctx, target, planning); err != nil {
 		return err
 	}
+	e.noteFixedKeys()
 	target.MayEvict = e.AllowEviction || !e.statement.Shared
 	target.OthersFailOver = e.expectsFailover(target)
 	target.Polls = new(atomic.Int64)

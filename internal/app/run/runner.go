@@ -58,6 +58,7 @@ type Runner struct {
 	surveys      sync.Map                // a *replay.Survey for each trace that was read
 	kept         *sync.Map               // a *preflight.Earlier for each target on which runs leave verbatim keys; parts share it
 	reservations *preflight.Reservations // of the runs at the same time; parts share it
+	fixedKeys    fixedKeysChoice         // see AgreeOnFixedKeys
 
 	asked, said sync.Map       // the systems that a question was about, and the keys of isNews
 	recording   atomic.Bool    // set once a run has begun, so that there is a record to write
@@ -80,6 +81,7 @@ func (r *Runner) Part() *Runner {
 	part.Machine = r.Machine
 	part.Flags = r.Flags
 	part.files = r.files
+	part.fixedKeys = r.fixedKeys
 	part.kept = r.kept
 	part.reservations = r.reservations
 	r.parts = append(r.parts, part)

@@ -41,8 +41,6 @@ type Setup struct {
 	// costsLibrary is true while a client library's own cost is measured. If
 	// standalone is true too, the library treats the responder as no cluster.
 	costsLibrary, standalone bool
-	// preloadsFixedKeys is true if the last stage of the preload is that of addFixedKeys.
-	preloadsFixedKeys bool
 }
 
 // Prepare resolves all options of a run, and compiles its workload.

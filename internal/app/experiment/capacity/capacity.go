@@ -101,6 +101,9 @@ func (e *Experiment) prepare(runner *run.Runner, s *System) (err error) {
 // Measure implements experiment.Experiment. It stops at the first system whose
 // search does not come to its end.
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
+	if err := runner.AgreeOnFixedKeys(ctx, e.setups(), engine.Inquiry{Session: true}); err != nil {
+		return nil, err
+	}
 	e.announce(ctx, runner)
 	if err := e.equalConnections(ctx, runner); err != nil {
 		return nil, err
@@ -160,4 +163,8 @@ func trialLine(t results.CapacityTrial, hold time.Duration) string {
 		verdict += " (slots migrating)"
 	}
 	return fmt.Sprintf("%13s  p99 %7s  %s", human.Ops(t.RatePerSec), report.LatencyText(t.Response, t.Response.P99), verdict)
+}
+
+func (e *Experiment) setups() []*run.Setup {
+	return lists.Map(e.Systems, func(s *System) *run.Setup { return s.setup })
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/text/human"
@@ -13,7 +14,10 @@ import (
 )
 
 // Outline implements experiment.Outliner.
-func (e *Experiment) Outline(ctx context.Context, _ *experiment.Runner) (outline experiment.Outline, err error) {
+func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (outline experiment.Outline, err error) {
+	if err := runner.AgreeOnFixedKeys(ctx, e.setups(), engine.Inquiry{Session: true, Dry: true}); err != nil {
+		return experiment.Outline{}, err
+	}
 	outline.Schedule = fmt.Sprintf("Each system is filled, and saturated to find its peak throughput. Its capacity is then searched %s, "+
 		"in trials of %s, some of which overload it.", human.Counted(e.Search.Searches, "time"), e.Search.Trial)
 	if e.needsPilots() {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/base/host"
@@ -15,6 +16,9 @@ import (
 
 // Outline implements experiment.Outliner.
 func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (experiment.Outline, error) {
+	if err := runner.AgreeOnFixedKeys(ctx, e.setups(), engine.Inquiry{Dry: true}); err != nil {
+		return experiment.Outline{}, err
+	}
 	return e.outline(ctx, runner, &e.plan, e.Rounds, e.needsPilots())
 }
 

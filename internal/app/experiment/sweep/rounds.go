@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/interleave"
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/experiment"
@@ -45,6 +46,9 @@ type series struct {
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
 	s := &series{Experiment: e, runner: runner, progress: runner.Progress, first: map[string]*results.Record{}}
 	if err := s.open(); err != nil {
+		return nil, err
+	}
+	if err := runner.AgreeOnFixedKeys(ctx, e.setups(), engine.Inquiry{}); err != nil {
 		return nil, err
 	}
 	stopped := s.rounds(ctx)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/text/human"
 	"slotbench/results/compare"
@@ -12,6 +13,9 @@ import (
 
 // Outline implements experiment.Outliner.
 func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (experiment.Outline, error) {
+	if err := runner.AgreeOnFixedKeys(ctx, e.setups, engine.Inquiry{Dry: true}); err != nil {
+		return experiment.Outline{}, err
+	}
 	s := &series{Experiment: e, progress: runner.Progress}
 	s.spareAdaptingSides(ctx)
 	_ = s.separateSides(ctx, false) // the statements below name a system that does not answer

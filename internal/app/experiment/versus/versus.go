@@ -152,6 +152,9 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	if e.Part == nil {
 		stopped = s.checkSides(ctx)
 	}
+	if stopped == nil {
+		stopped = runner.AgreeOnFixedKeys(ctx, e.setups, engine.Inquiry{})
+	}
 	s.began = time.Now() // the wait for the user's answer is no part of the time budget
 	if stopped == nil {
 		s.spareAdaptingSides(ctx)
