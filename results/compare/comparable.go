@@ -210,8 +210,12 @@ func (c *Comparison) runWarnings() (warnings notice.List) {
 // than its typical one, in the primary metric or else in the tail of the latency.
 func (c *Comparison) stallWarnings(primary *Metric) (warnings notice.List) {
 	for i := range c.Sides {
-		if text := cmp.Or(c.Sides[i].stall(primary), c.Sides[i].stall(knownMetric("p99"))); text != "" {
+		if text := c.Sides[i].stall(primary); text != "" {
 			warnings.Add(stallInFewRuns.New(text).About(c.Sides[i].Name))
+		} else if text := c.Sides[i].stall(knownMetric("p99")); text != "" {
+			n := stallInFewRuns.New(text).About(c.Sides[i].Name)
+			n.Metrics = notice.Latency
+			warnings.Add(n)
 		}
 	}
 	return warnings

@@ -27,7 +27,7 @@ var (
 	clientDiffers   = notice.Define("client_differs", notice.Warning)
 	priorityDiffers = notice.Define("priority_differs", notice.Warning)
 	machineDiffers  = notice.Define("machine_differs", notice.Warning)
-	ratesDiffer     = notice.Define("rates_differ", notice.Warning)
+	ratesDiffer     = notice.Define("rates_differ", notice.Warning, notice.Latency...)
 	seedsDiffer     = notice.Define("seeds_differ", notice.Warning)
 	launchDiffers   = notice.Define("launch_differs", notice.Warning)
 	notInterleaved  = notice.Define("not_interleaved", notice.Warning)

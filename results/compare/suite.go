@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
+	"slotbench/results/facets"
 	"slotbench/results/tables"
 )
 
@@ -64,6 +65,9 @@ func compareTest(t Test, o Options) (*Comparison, error) {
 		}
 	}
 	if len(unmeasured) < len(sides) {
+		if o.Primary == nil && t.hasProbedRates() {
+			o.Primary = knownMetric("throughput")
+		}
 		return compareSides(t.Name, sides, o)
 	}
 	c := &Comparison{
@@ -73,6 +77,13 @@ func compareTest(t Test, o Options) (*Comparison, error) {
 	c.Notices = c.failureNotices(sides)
 	c.Warnings = c.Notices.Texts()
 	return c, nil
+}
+
+// hasProbedRates reports whether each whole run has derived its rate from its own peak. Then the peaks
+// can be compared, but the latencies only if the peaks are about equal.
+func (t Test) hasProbedRates() bool {
+	runs := slices.Concat(lists.Map(t.Sides, func(s Side) []Run { return s.Runs })...)
+	return !slices.ContainsFunc(runs, func(run Run) bool { return isWhole(run) && !facets.Probed(run.Record) })
 }
 
 // isNew reports whether only candidates have tried the test.
@@ -186,6 +197,7 @@ func noticesOfTests(tests []*Comparison) notice.List {
 	groups := lists.GroupBy(all, func(n ofTest) [2]string { return [2]string{string(n.Code), n.Subject} })
 	return lists.Map(groups, func(same []ofTest) notice.Notice {
 		n := same[0].Notice
+		n.Metrics = affectedByAny(lists.Map(same, func(n ofTest) []string { return n.Metrics }))
 		names := slices.Compact(lists.Map(same, func(n ofTest) string { return n.test }))
 		varies := slices.ContainsFunc(same, func(other ofTest) bool { return other.Text != n.Text })
 		switch {
@@ -196,4 +208,12 @@ func noticesOfTests(tests []*Comparison) notice.List {
 		}
 		return n
 	})
+}
+
+// affectedByAny joins the metrics of several notices. An empty list stands for all metrics.
+func affectedByAny(each [][]string) []string {
+	if slices.ContainsFunc(each, func(metrics []string) bool { return len(metrics) == 0 }) {
+		return nil
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(each...))))
 }

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/testkit"
+	"slotbench/results"
 )
 
 var simulatedSuites = flag.Int("suites", 20, "number of suites of each kind in TestSimulatedSuites")
@@ -116,5 +117,19 @@ func TestGatesOfASuite(t *testing.T) {
 		if g := c.Gates[2]; g.Test != "t1" || g.Side != "B" || strings.Contains(g.Why, "--runs") != (test.name == "one run") {
 			t.Errorf("%s: %+v", test.name, g)
 		}
+	}
+}
+
+func TestSuiteComparesThePeaksOfProbedRuns(t *testing.T) {
+	tests := noisyTests(rand.New(rand.NewPCG(1, 4)), 2, MinRuns, 0.01)
+	for i, probe := range []*results.Phase{{}, nil} {
+		for _, run := range slices.Concat(tests[i].Sides[0].Runs, tests[i].Sides[1].Runs) {
+			run.Record.Totals.AtSaturation = false
+			run.Record.Config.RatePerSec = 500
+			run.Record.Probe = probe
+		}
+	}
+	if c := suiteOf(t, tests); c.Tests[0].Primary != "throughput" || c.Tests[1].Primary != "p99" {
+		t.Errorf("the primary metric is %s at a probed rate, and %s at a given one", c.Tests[0].Primary, c.Tests[1].Primary)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 	"slotbench/results/assess"
 )
@@ -16,6 +17,8 @@ const (
 	Commands = "commands"
 	// Binary is the path of the program that the user has named for local servers.
 	Binary = "binary"
+	// ServerFiles is the path of the server options that only name a file or a folder.
+	ServerFiles = "server files"
 )
 
 var (
@@ -25,8 +28,18 @@ var (
 	repetitionPaths = regexp.MustCompile(`^(duration|warm-up|requests|rate from|workload\.(name|run\..*|(commands|preload\.\d+)\.requests))$`)
 	commandPaths    = regexp.MustCompile(`^workload\.commands\..*\.command$`)
 	// setupPaths lists what a suite may vary besides the load. An address is no test: in CI, it is often new in each run.
-	setupPaths = []string{"product", "version", "cores", "nodes", "replicas", "server options", "mode", "total memory", "reads from", "driver", "--resp"}
+	setupPaths = []string{"product", "version", "cores", "nodes", "replicas", "mode", "total memory", "reads from", "driver", "--resp"}
+	// incidentalSettings lists the recorded settings that tell only how the server was reached.
+	incidentalSettings = []string{"tls-port", "CONFIG GET"}
+
+	keyPaths    = regexp.MustCompile(`^workload\..*\.key$`)
+	fileOption  = regexp.MustCompile(`(?i)^[\w-]*(dir|dirname|file|filename|unixsocket)[ =]`)
+	keyTemplate = regexp.MustCompile(`\S*(\{key\}|__key__|__rand_int__)\S*`)
+	digits      = regexp.MustCompile(`\d+`)
 )
+
+// IsName reports whether a path of OfTest only names keys or files. A script may choose new names for each run.
+func IsName(path string) bool { return path == ServerFiles || keyPaths.MatchString(path) }
 
 // FollowsPlace reports whether a path only says where a workload's random numbers or counters begin.
 // In a line of redis-benchmark, that follows from the test's place among the others.
@@ -48,8 +61,10 @@ func OfTest(rec *results.Record) map[string]string {
 		if commandPaths.MatchString(f.Path) {
 			name, _, _ := strings.Cut(f.Value, " ")
 			commands[strings.ToUpper(name)] = true
+			values[f.Path], values[f.Path+".key"] = splitKeys(f.Value)
 		}
 	}
+	maps.Copy(values, serverSettings(rec))
 	values[Commands] = strings.Join(slices.Sorted(maps.Keys(commands)), " + ")
 	for _, flag := range rec.GivenFlags() {
 		if flag.Name == Binary {
@@ -64,6 +79,30 @@ func OfTest(rec *results.Record) map[string]string {
 	}
 	if rec.Config.MigrateSlots > 0 && len(rec.Config.Events) == 1 { // that of --migrate, whose time follows from the run's length
 		delete(values, "events")
+	}
+	return values
+}
+
+// splitKeys returns a command with a * for each number in its key templates, and those templates.
+func splitKeys(command string) (general, keys string) {
+	general = keyTemplate.ReplaceAllStringFunc(command, func(key string) string { return digits.ReplaceAllString(key, "*") })
+	return general, strings.Join(keyTemplate.FindAllString(command, -1), " ")
+}
+
+// serverSettings returns how the user has configured the servers, by path.
+func serverSettings(rec *results.Record) map[string]string {
+	options := rec.Config.ServerArgs
+	values := map[string]string{
+		"server options": strings.Join(slices.DeleteFunc(slices.Clone(options), fileOption.MatchString), ", "),
+		ServerFiles:      strings.Join(lists.Where(options, fileOption.MatchString), ", "),
+	}
+	if rec.Target.Launched { // loadgen has chosen the other settings
+		return values
+	}
+	for name, value := range rec.Target.Settings {
+		if !slices.Contains(incidentalSettings, name) {
+			values[SettingPrefix+name] = value
+		}
 	}
 	return values
 }

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -24,8 +25,9 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 		closing = tables.Closing(o.Path, o.Page)
 	}
 	if len(c.Tests) > 0 { // every test keeps its row, even if the screen is too low
-		doc := newSuite(c).answer(o.Width)
-		doc.Notices = tables.ForScreen(doc.Notices.Serious(), o.Height)
+		s := newSuite(c)
+		doc := s.answer(output.View{Medium: human.OnTerminal, Style: o.style()})
+		doc.Notices = tables.ForScreen(doc.Notices.Serious().Where(s.affectsAnswer), o.Height)
 		doc.Closing = closing
 		return doc.Terminal(w, o.style())
 	}

@@ -21,6 +21,7 @@ import (
 //
 //	suite.go            the document, with its conclusions and gates
 //	suitetable.go       the table of one metric, and its picture
+//	suiteorder.go       which tests are the worst in a metric
 //	suiteconditions.go  what was sent, and how the systems differ
 //	suitecsv.go         the formats for programs
 
@@ -34,8 +35,9 @@ type suite struct {
 // suiteTest is a row of the table.
 type suiteTest struct {
 	*compare.Comparison
-	headline *headline // nil if no system has a whole run
-	columns  []*column // by system; nil for one without a whole run
+	headline *headline       // nil if no system has a whole run
+	columns  []*column       // by system; nil for one without a whole run
+	pairs    []*compare.Pair // Against, as people read it
 }
 
 type suiteSystem struct {
@@ -85,6 +87,7 @@ func newSuiteTest(c *compare.Comparison) suiteTest {
 	if isMeasured(c) {
 		t.headline = comparisonHeadline(c)
 		t.columns = slices.Clone(t.headline.columns)
+		t.pairs = lists.Map(c.Against, func(p compare.Pair) *compare.Pair { return worded(c, p) })
 	}
 	for _, u := range c.Unmeasured {
 		t.columns = slices.Insert(t.columns, u.Index, nil)
@@ -97,8 +100,8 @@ func (t suiteTest) change(system int, metric string) *compare.Change {
 	if system == 0 || t.columns[0] == nil || t.columns[system] == nil {
 		return nil
 	}
-	pair := t.Against[slices.Index(t.headline.columns, t.columns[system])-1]
-	return worded(t.Comparison, pair).Change(metric)
+	pair := t.pairs[slices.Index(t.headline.columns, t.columns[system])-1]
+	return pair.Change(metric)
 }
 
 // measured returns the tests that have a headline.
@@ -123,11 +126,11 @@ func (s *suite) mainMetrics() []string {
 }
 
 // answer returns the document with only the main tables, the conclusions, the gates and the notices.
-func (s *suite) answer(width int) *human.Document {
+func (s *suite) answer(view output.View) *human.Document {
 	notes := s.joined()
 	doc := &human.Document{}
 	for i, metric := range s.mainMetrics() {
-		table := s.table(metric, notes, width)
+		table := s.table(metric, notes, view)
 		doc.Sections = append(doc.Sections, human.Section{Role: human.Answer, Layout: human.Large, Gap: i > 0, Table: table})
 	}
 	doc.Sections[0].Lead = s.conditions()
@@ -139,9 +142,18 @@ func (s *suite) answer(width int) *human.Document {
 	return doc
 }
 
+// affectsAnswer reports whether a notice is about a metric that the answer shows in a table, a gate or a conclusion.
+func (s *suite) affectsAnswer(n notice.Notice) bool {
+	shown := append(s.mainMetrics(), lists.Map(s.Gates, func(g gate.Result) string { return g.Metric })...)
+	for system := range s.systems {
+		shown = append(shown, lists.Where(suiteDetails, func(metric string) bool { return len(s.alsoWorse(system, metric)) > 0 })...)
+	}
+	return slices.ContainsFunc(shown, n.Affects)
+}
+
 // document returns the whole report.
 func (s *suite) document(view output.View) *human.Document {
-	doc := s.answer(view.Width)
+	doc := s.answer(view)
 	doc.Title = s.title()
 	records := s.joined().records()
 	slices.SortStableFunc(records, func(a, b *results.Record) int { return a.Started.Compare(b.Started) })
@@ -154,7 +166,7 @@ func (s *suite) document(view output.View) *human.Document {
 	for _, metric := range suiteDetails {
 		if !slices.Contains(s.mainMetrics(), metric) {
 			notes := s.joined()
-			table := s.table(metric, notes, view.Width)
+			table := s.table(metric, notes, view)
 			doc.Sections = append(doc.Sections, human.Section{Title: upperFirst(metricTitle(metric)), Table: table, Notes: suiteFootnotes(notes)})
 		}
 	}
@@ -186,21 +198,18 @@ func (s *suite) legend() []human.Line {
 	return human.Say("Changes are against the first system, the worst first. ~: not significant among so many tests. ?: no conclusion.")
 }
 
-// conclusions returns a line for each candidate. It names the regressions, since a long table scrolls them off the screen.
+// conclusions returns lines for each candidate. They name the worst tests, since a long table scrolls them off the screen.
 func (s *suite) conclusions() (lines []human.Line) {
 	if len(s.systems) > 1 && !s.hasStatistics() {
-		return human.Say(fmt.Sprintf("No test has %d runs of each system, so changes may be chance (?): --runs 10 tests which are real.", s.MinRuns))
+		lines = human.Say(fmt.Sprintf("No test has %d runs of each system, so changes may be chance (?): --runs 10 tests which are real.", s.MinRuns))
 	}
 	for system := 1; system < len(s.systems); system++ {
-		lines = append(lines, s.conclusion(system))
+		if s.hasStatistics() {
+			lines = append(lines, s.conclusion(system))
+		}
+		lines = append(lines, s.worstChanges(system)...)
 		for _, metric := range suiteDetails {
-			var names []string
-			for _, t := range s.tests {
-				if changeMark(t.change(system, metric)) == compare.Worse && changeMark(t.change(system, t.Primary)) != compare.Worse {
-					names = append(names, t.Test)
-				}
-			}
-			if len(names) > 0 {
+			if names := s.alsoWorse(system, metric); len(names) > 0 {
 				lines = append(lines, human.Remark(fmt.Sprintf("Its %s is WORSE in %s.", metricTitle(metric), tables.Distinct(names))).As(human.Fair))
 			}
 		}
@@ -208,11 +217,25 @@ func (s *suite) conclusions() (lines []human.Line) {
 	return lines
 }
 
-// conclusion counts the tests by the outcome of their primary metric.
+// alsoWorse returns the names of the tests in which a metric is worse although the primary one is not.
+func (s *suite) alsoWorse(system int, metric string) (names []string) {
+	for _, t := range s.sortedBy(metric).tests {
+		if t.isWorse(system, metric) && !t.isWorse(system, t.Primary) {
+			names = append(names, t.Test)
+		}
+	}
+	return names
+}
+
+// conclusion counts the tests by the outcome of their primary metric. One that is worse in any main table counts as worse.
 func (s *suite) conclusion(system int) (line human.Line) {
 	byMark := map[string][]string{}
+	metrics := s.mainMetrics()
 	for _, t := range s.tests {
 		mark := changeMark(t.change(system, t.Primary))
+		if slices.ContainsFunc(metrics, func(metric string) bool { return t.isWorse(system, metric) }) {
+			mark = compare.Worse
+		}
 		byMark[mark] = append(byMark[mark], t.Test)
 	}
 	var parts []string

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/results/compare"
@@ -100,4 +102,75 @@ func TestSuiteFitsATerminal(t *testing.T) {
 		t.Errorf("a line has %d columns", width)
 	}
 	golden(t, "suite-screen.txt", out.Bytes())
+}
+
+// longSuite returns nine tests without a common load. The first loses the most throughput, and the last gains the most latency.
+func longSuite(t *testing.T, gateTexts ...string) *compare.Comparison {
+	var tests []compare.Test
+	for n := range 9 {
+		test := compare.Test{Name: fmt.Sprint("PING_TEST_", n)}
+		for i, system := range []string{"Redis 7.0.15", "Redis 8.8.0"} {
+			side := compare.Side{Name: system}
+			for run := range compare.MinRuns {
+				scatter := 1 + 0.001*float64(run)
+				rec := &results.Record{
+					Name: test.Name, Started: time.Unix(int64(10*run+i), 0), Verdict: results.Verdict{Status: results.Valid},
+					Config: results.Config{Connections: 50 + n, Pipeline: 1 + n, Arrival: "closed"},
+					Target: results.Target{Launched: true},
+					Totals: results.Totals{Requests: 1e5, Succeeded: 1e5, AtSaturation: true, OpsPerSec: 1e4 * float64(10+i*(n-5)) * scatter},
+				}
+				rec.Totals.Response.Count = 1e5
+				rec.Totals.Response.P99 = 100 * float64(10+i*(n-7)) * scatter
+				side.Runs = append(side.Runs, compare.Run{Record: rec})
+			}
+			test.Sides = append(test.Sides, side)
+		}
+		tests = append(tests, test)
+	}
+	gates, err := compare.ParseGates(gateTexts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := compare.Suite(tests, compare.Options{Gates: gates})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestScreenOfALongSuite(t *testing.T) {
+	testkit.Long(t)
+	c := longSuite(t, "throughput > -45%", "p99 < +50%")
+	c.Notices.Addf(notice.Define("shown", notice.Warning, "p99"), "about p99")
+	c.Notices.Addf(notice.Define("hidden", notice.Warning, "p50"), "about p50")
+	var out strings.Builder
+	if err := ComparisonSummary(&out, c, Options{Width: 80}); err != nil {
+		t.Fatal(err)
+	}
+	for pattern, want := range map[string]bool{
+		`Load: differs by test`:                    true,
+		` throughput .*\n PING_TEST_0 .*failed`:    true,
+		` response p99 .*\n PING_TEST_8 .*passed`:  true,
+		`[mµ]s .*failed`:                           false,
+		`WORSE in 6 tests`:                         true,
+		`Worst in throughput: PING_TEST_0 −50.0 %`: true,
+		`about p99`: true,
+		`about p50`: false,
+	} {
+		if regexp.MustCompile(pattern).MatchString(out.String()) != want {
+			t.Errorf("a match of %s should be %t:\n%s", pattern, want, &out)
+		}
+	}
+}
+
+func TestSuiteInMarkdownFits80Columns(t *testing.T) {
+	testkit.Long(t)
+	var out strings.Builder
+	if err := Comparison(&out, FormatMarkdown, longSuite(t), Options{}); err != nil {
+		t.Fatal(err)
+	}
+	head := regexp.MustCompile(`\| throughput .*interval.*`).FindString(out.String())
+	if head == "" || widest([]string{head}) > 80 {
+		t.Errorf("want a table with intervals in 80 columns:\n%s", &out)
+	}
 }

@@ -22,6 +22,7 @@ func (s *suite) conditions() []human.Line {
 	})
 	all.columns[0] = &first
 	lines := all.conditions(whole)
+	lines[0].Text = strings.Replace(lines[0].Text, "Load: "+human.None, "Load: differs by test", 1)
 	if all.shared(sent.Values) == "" { // tests such as PING have no values
 		withValues := lists.Where(all.firstRuns(), func(rec *results.Record) bool { return sent.Values(rec) != "" })
 		lines[0].Text = clauses(lines[0].Text, sent.Shared([]trait{sent.Values}, withValues...))

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 )
 
@@ -31,14 +32,18 @@ func changeMark(change *compare.Change) string {
 }
 
 // table returns a row for each test, with a metric of each system and its change. It adds its footnotes to
-// notes, and returns nil if no test has the metric. width is that of a terminal, or 0.
-func (s *suite) table(metric string, notes *headline, width int) *human.Table {
+// notes, and returns nil if no test has the metric.
+func (s *suite) table(metric string, notes *headline, view output.View) *human.Table {
 	if !slices.ContainsFunc(notes.columns, func(c *column) bool { return c.figure(metric).Known }) {
 		return nil
 	}
+	s = s.sortedBy(metric)
 	intervalHead := fmt.Sprintf("%.0f %% interval", 100*s.Confidence)
 	var columns [][]string // each begins with its head
 	add := func(head string, cells []string) {
+		if view.Medium&(human.InMarkdown|human.InMarkdownFiles) != 0 && len(columns) > 0 {
+			cells = lists.Map(cells, withShortUnits)
+		}
 		if strings.Join(cells, "") != "" {
 			columns = append(columns, append([]string{head}, cells...))
 		}
@@ -53,8 +58,9 @@ func (s *suite) table(metric string, notes *headline, width int) *human.Table {
 		if runs := lists.Map(s.measured(), suiteTest.runsCell); len(slices.Compact(runs)) > 1 {
 			add("runs", lists.Map(s.tests, suiteTest.runsCell))
 		}
-		add("gates", lists.Map(s.tests, suiteTest.gatesCell))
 	}
+	add("gates", lists.Map(s.tests, func(t suiteTest) string { return t.gatesCell(metric) }))
+	width := view.Width
 	grid := fittedTests(columns, width)
 	if width > 0 && (gridWidth(grid) > width || len(grid) > len(columns[0])) {
 		grid = fittedTests(lists.Where(columns, func(column []string) bool { return column[0] != intervalHead }), width)
@@ -62,6 +68,14 @@ func (s *suite) table(metric string, notes *headline, width int) *human.Table {
 	t := human.NewTable(grid[0]...)
 	t.Rows = grid[1:]
 	return t
+}
+
+// withShortUnits shortens a rate or an interval. Markdown needs the room for its bars and escapes.
+func withShortUnits(cell string) string {
+	if strings.HasSuffix(cell, " %") {
+		return strings.Replace(cell, " % … ", "…", 1)
+	}
+	return strings.Replace(cell, " ops/s", "/s", 1)
 }
 
 func (t suiteTest) figureCell(system int, metric string, notes *headline) textCell {
@@ -101,8 +115,8 @@ func (t suiteTest) runsCell() string {
 	return strings.Join(slices.Compact(lists.Map(t.Sides, func(s compare.Summary) string { return fmt.Sprint(s.Runs) })), "+")
 }
 
-func (t suiteTest) gatesCell() string {
-	outcome, _ := gate.Cells(t.Gates)
+func (t suiteTest) gatesCell(metric string) string {
+	outcome, _ := gate.Cells(t.gatesOn(metric))
 	return outcome.Text
 }
 
@@ -168,7 +182,7 @@ func (s *suite) pictures(metric string) (all []human.Picture) {
 	for i, system := range s.systems {
 		pair := &compare.Pair{Base: s.systems[0].title, Other: system.title}
 		var names []string
-		for _, t := range s.tests {
+		for _, t := range s.sortedBy(metric).tests {
 			if change := t.change(i, metric); change != nil {
 				pair.Changes = append(pair.Changes, *change)
 				names = append(names, t.Test)

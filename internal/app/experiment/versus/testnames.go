@@ -41,6 +41,10 @@ func labels(path string, parts [][]member) []string {
 			return ""
 		case path == facets.Binary && value == "":
 			return "default binary"
+		case isSetting(path):
+			return strings.TrimPrefix(path, facets.SettingPrefix) + " " + cmp.Or(value, compare.NoValue)
+		case facets.IsName(path):
+			return value
 		case path == facets.Commands || path == "server options" || path == "product" || strings.HasSuffix(path, ".command"):
 			return value
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -59,8 +60,7 @@ func membersOf(sides []compare.Side) (members []member) {
 	return members
 }
 
-// dividingPaths returns the facets in the order in which they are tried. A flag also changes
-// its entry in the workload, so those entries come last.
+// dividingPaths returns the facets in the order in which they are tried.
 func dividingPaths(members []member) []string {
 	known := map[string]string{}
 	for _, m := range members {
@@ -71,9 +71,23 @@ func dividingPaths(members []member) []string {
 	first := []string{namePath, facets.Commands}
 	maps.DeleteFunc(known, func(path, _ string) bool { return slices.Contains(first, path) || (mixed && inPreload(path)) })
 	return append(first, slices.SortedFunc(maps.Keys(known), func(a, b string) int {
-		return cmp.Or(cmp.Compare(strings.Count(a, "."), strings.Count(b, ".")), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b))
 	})...)
 }
+
+// rank puts a facet after those from which it may follow. A flag also changes its entry in the workload,
+// and a version its default settings. Names come last, when the runs of each can be counted within one test.
+func rank(path string) int {
+	switch {
+	case facets.IsName(path):
+		return math.MaxInt
+	case isSetting(path):
+		return math.MaxInt - 1
+	}
+	return strings.Count(path, ".")
+}
+
+func isSetting(path string) bool { return strings.HasPrefix(path, facets.SettingPrefix) }
 
 func inPreload(path string) bool { return strings.HasPrefix(path, "workload.preload.") }
 
@@ -103,8 +117,11 @@ func byValue(path string, members []member) [][]member {
 func tellsApart(path string, members []member) bool {
 	bySide := lists.GroupBy(members, func(m member) int { return m.side })
 	varying := lists.Where(bySide, func(own []member) bool { return len(byValue(path, own)) > 1 })
+	newInEachRun := !slices.ContainsFunc(varying, func(own []member) bool { return len(byValue(path, own)) < len(own) })
 	switch {
-	case len(varying) == 0:
+	case len(varying) == 0, newInEachRun && facets.IsName(path):
+		return false
+	case newInEachRun && isSetting(path) && !spansSides(members): // a server may derive maxmemory at each start
 		return false
 	case path == facets.Commands || !spansSides(members):
 		return true

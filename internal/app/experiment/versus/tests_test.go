@@ -16,7 +16,9 @@ import (
 func describedSide(text string) (side compare.Side) {
 	for place, group := range strings.Split(text, "; ") {
 		words := strings.Fields(group)
-		workload := map[string]any{"commands": map[string]any{"seed": place, "send": []any{map[string]any{"command": words[1] + " {key}"}}}}
+		send := map[string]any{"command": words[1] + " {key}"}
+		commands := map[string]any{"seed": place, "send": []any{send}}
+		workload := map[string]any{"commands": commands}
 		rec := &results.Record{Name: "redis-benchmark-" + strings.ToLower(words[1]), Config: results.Config{Workload: workload, Pipeline: 1}}
 		for _, word := range words[2:] {
 			name, value, _ := strings.Cut(word, "=")
@@ -26,7 +28,11 @@ func describedSide(text string) (side compare.Side) {
 				"pipeline": func() { rec.Config.Pipeline = number },
 				"rate":     func() { rec.Config.RatePerSec = float64(number) },
 				"clients":  func() { rec.Config.Connections = number },
-				"option":   func() { rec.Config.ServerArgs = []string{value} },
+				"option":   func() { rec.Config.ServerArgs = append(rec.Config.ServerArgs, value) },
+				"hz":       func() { rec.Target.Settings = map[string]string{name: value} },
+				"tls-port": func() { rec.Target.Settings = map[string]string{name: value} },
+				"key":      func() { commands[name] = value },
+				"argument": func() { send["command"] = words[1] + " " + value },
 				"version":  func() { rec.Target.Version = value },
 				"binary":   func() { rec.Flags = []results.Flag{{Name: name, Value: value}} },
 				"local":    func() { rec.Target.Launched = true },
@@ -56,7 +62,17 @@ func TestRunsAreDividedIntoTests(t *testing.T) {
 		{"2 GET clients=50; 3 GET clients=100", "5 GET clients=50", "5+5"},
 		{"1 GET rate=10; 1 GET rate=11", "1 GET rate=12; 1 GET rate=13", "2+2"},
 		{"5 GET version=1; 5 GET version=2", "5 GET version=2", "10+5"},
+		{"2 GET tls-port=1; 3 GET tls-port=2", "2 GET tls-port=1; 3 GET tls-port=2", "5+5"},
+		{"2 GET hz=10", "3 GET hz=20", "2+3"},
+		{"1 GET key=a; 1 GET key=b", "1 GET key=a; 1 GET key=b", "2+2"},
+		{"1 GET argument=r1:{key}; 1 GET argument=r2:{key}", "1 GET argument=r1:{key}; 1 GET argument=r2:{key}", "2+2"},
+		{"1 GET option=dir=a; 1 GET option=dir=b", "1 GET option=dir=a; 1 GET option=dir=b", "2+2"},
 		// Suites.
+		{"2 GET hz=10; 3 GET hz=20", "1 GET hz=20; 4 GET hz=10", "hz 10 2+4; hz 20 3+1"},
+		{"1 GET hz=10; 1 GET hz=20", "1 GET hz=10; 1 GET hz=20", "hz 10 1+1; hz 20 1+1"},
+		{"2 GET key=a; 3 GET key=b", "2 GET key=a; 3 GET key=b", "a 2+2; b 3+3"},
+		{"1 GET key=a hz=1; 1 GET key=b hz=1; 1 GET key=a hz=2", "1 GET key=a hz=1; 1 GET key=a hz=2", "hz 1 2+1; hz 2 1+1"},
+		{"1 GET option=a option=dir=1; 1 GET option=a option=dir=2; 1 GET option=b option=dir=1", "1 GET option=a; 1 GET option=b", "a 2+1; b 1+1"},
 		{"1 GET; 1 INCR", "1 SET; 1 GET; 1 INCR", "GET 1+1; INCR 1+1; SET 0+1"},
 		{"5 SET; 5 GET", "5 SET", "SET 5+5; GET 5+0"},
 		{"1 SET; 1 GET; 1 INCR", "1 SET; 1 GET", "SET 1+1; GET 1+1; INCR 1+0"},
