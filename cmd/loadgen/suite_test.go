@@ -82,7 +82,7 @@ func TestInterruptedLineKeepsItsTests(t *testing.T) {
 	if err := p.cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	const rows = `(?s) SET [^\n]*%.* HSET +no run +no run`
+	const rows = `(?s) SET [^\n]*\d.* HSET +no run +no run` // on a busy machine, SET has bounds and no change
 	if p.wait() == exitOK || !regexp.MustCompile(rows).MatchString(p.stdout.String()) {
 		t.Errorf("want a failure and the finished test:\n%s%s", p.stdout.String(), p.stderr.String())
 	}

@@ -61,6 +61,7 @@ func TestFolderOfSuites(t *testing.T) {
 	writeSuite(t, "pr/d3", "set,get", 2, 4, 4)
 	writeSuite(t, "pr/d100", "set,get", 1, 1, 2)
 	expectOutput(t, gatedCompare+"pr", exitGate, "4 tests", `d100/set .* worse −50.0 %`, `d3/set .* ~`, "in d100/get: cannot tell")
+	expectOutput(t, gatedCompare+"pr/d100 pr/d3", exitUsage, "pr/d100 compares several systems itself")
 
 	writeSuite(t, "builds/before", "set,get", 2, 1)
 	writeSuite(t, "builds/after", "set,get", 2, 2)

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
@@ -56,6 +57,9 @@ func (c *contents) searchSuite(dir string) error {
 	s, err := suiteIn(dir)
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(s.folders(dir), comparesSystems) { // as one side, its systems would be pooled
+		return app.Usagef("%s compares several systems itself: name only this folder, or the folder above it", dir)
 	}
 	for _, t := range s.Tests {
 		runs := rundir.Below(filepath.Join(dir, t.Folder), isRun)
