@@ -45,7 +45,8 @@ func Outcomes(systems []System) human.Section {
 }
 
 // uncountedNote explains why a limiter may allow nothing: its quota was gone before the measurement.
-const uncountedNote = "Uncounted earlier requests may have changed keys; avoid: --rate N --warmup 0s"
+const uncountedNote = "Requests before the measurement are not counted, but may have changed the keys. " +
+	"To send none, use --rate N --warmup 0s."
 
 // hasUncountedRequests reports whether a run with outcomes sent its load before the measurement too.
 func hasUncountedRequests(rec *results.Record) bool {
