@@ -44,8 +44,10 @@ var plantings = []planting{
 		element: func(k, e int) ([]string, int) { return []string{fmt.Sprint(e+1, "-0"), "f", text(k, e, e/100)}, 0 }},
 	{name: "a list that begins with tiny elements", command: "RPUSH", keys: 1, elements: func(int) int { return 4500 },
 		element: func(k, e int) ([]string, int) { return []string{text(k, 0, 1+e/3000*2000)}, 0 }},
-	{name: "a hash with one large field", command: "HSET", keys: 1, elements: func(int) int { return 501 },
-		element: func(k, e int) ([]string, int) { return []string{fmt.Sprint(e), text(k, 0, 1+e/500*900_000)}, 0 }},
+	// If the large field is among the five that MEMORY USAGE samples, the hash seems to take 19 MB.
+	// With many more fields, it would then use up what may be read, and other keys would be estimated.
+	{name: "a hash with one large field", command: "HSET", keys: 1, elements: func(int) int { return 101 },
+		element: func(k, e int) ([]string, int) { return []string{fmt.Sprint(e), text(k, 0, 1+e/100*900_000)}, 0 }},
 	{name: "a list too long to read, whose elements grow", command: "RPUSH", keys: 1, elements: func(int) int { return 1 }, within: 0.02,
 		element: func(int, int) (args []string, extra int) {
 			for e := range 2 * maxPages * maxPageElements {
