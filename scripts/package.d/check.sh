@@ -35,6 +35,8 @@ check_debian() { # unpacks the .deb, without a change to the system
 		return
 	fi
 	package=$(debian "$here" "$work")
+	[[ $version == v* ]] || dpkg --compare-versions "$(dpkg-deb -f "$package" Version)" lt "${version%%+*}" ||
+		fail "$package has no tag, but does not sort before the release ${version%%+*}"
 	dpkg-deb -x "$package" "$work/root"
 	try_programs "$work/root/usr/bin" "$version" slotbench-
 	check_licenses "$work/root/usr/bin/loadgen" "$work/root/usr/share/doc/slotbench"
