@@ -79,7 +79,8 @@ func Gather(ctx context.Context, link *Link, n int, version string, acceptable f
 				continue
 			}
 			if info.Version != version {
-				return nil, errors.Join(fmt.Errorf("agent %s has version %s, but this program has %s: use the same version on all machines", info.Name, info.Version, version), c.Close())
+				err := fmt.Errorf("agent %s has version %s, but this program has %s: install the same package or binary on all machines", info.Name, info.Version, version)
+				return nil, errors.Join(err, c.Close())
 			}
 			if err := acceptable(info); err != nil {
 				return nil, errors.Join(fmt.Errorf("agent %s: %w", info.Name, err), c.Close())
