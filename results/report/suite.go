@@ -115,8 +115,12 @@ func (s *suite) joined() *headline {
 }
 
 // mainMetrics returns the primary metrics, and then those of the gates that compare systems.
+// A single system has no change to point out, so its answer is the throughput and the latencies.
 func (s *suite) mainMetrics() []string {
 	metrics := lists.Map(s.measured(), func(t suiteTest) string { return t.Primary })
+	if len(s.systems) == 1 {
+		metrics = append(metrics, "throughput", "p50", "p99")
+	}
 	for _, g := range s.Gates {
 		if g.Relative {
 			metrics = append(metrics, g.Metric)
