@@ -125,6 +125,7 @@ func (o *compatCommand) runAll(cmd *cobra.Command) (err error) {
 	}
 	if compares {
 		o.suite = o.newSuite(base, specs)
+		o.seedStep = new(o.line.SeedStep())
 	}
 	progress := o.runner.Progress
 	var gates error
@@ -233,7 +234,10 @@ func (o *compatCommand) refuseEarly(ctx context.Context, specs []*workloads.Spec
 			first.Include(statement)
 		}
 	}
-	return first.Refusal()
+	if err := first.Refusal(); err != nil {
+		return fmt.Errorf("the line makes several runs, and the figures below count only the first (%s):\n%w", human.Clean(o.line.Runs[0].Title), err)
+	}
+	return nil
 }
 
 // presentRun prints the line's run with an index as the original would. In a terminal, a

@@ -49,6 +49,44 @@ func TestStoredSuites(t *testing.T) {
 	expectOutput(t, "report before --format csv-summary", exitOK, "before/set is a folder of runs, and is left out")
 }
 
+// TestRepeatedLineDrawsAsTheOriginal has so many possible keys that no GET finds one by chance.
+func TestRepeatedLineDrawsAsTheOriginal(t *testing.T) {
+	testkit.Long(t)
+	t.Chdir(t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	const (
+		benchmark = "redis-benchmark -u URL -c 1 -n 50 -r 100000000 "
+		memtier   = "memtier --uri URL -t 1 -c 1 -n 50 "
+	)
+	for _, test := range []struct{ fill, repeated, hits string }{
+		{"", benchmark + "-t set,get -- --seed 7", "0"}, // loadgen's seed stands for the clock
+		{benchmark + "--seed 7 -t set", benchmark + "--seed 7 -t get --", "150"},
+		{memtier + "--ratio 1:0", memtier + "--ratio 0:1 --", "150"},
+	} {
+		address := peer.Start(t)
+		at := strings.NewReplacer("URL", "redis://"+address)
+		if test.fill != "" {
+			expectOutput(t, at.Replace(test.fill), exitOK, "(?i)set")
+		}
+		expectOutput(t, at.Replace(test.repeated)+" --runs 3", exitOK, "throughput")
+		stats := peer.Dial(t, address).Text("INFO", "stats")
+		if got := regexp.MustCompile(`keyspace_hits:(\d+)`).FindStringSubmatch(stats)[1]; got != test.hits {
+			t.Errorf("%s: the server counts %s hits, want %s", test.repeated, got, test.hits)
+		}
+	}
+}
+
+func TestRepeatedLineOnOneServer(t *testing.T) {
+	testkit.Long(t)
+	t.Chdir(t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	address := peer.Start(t)
+	peer.Dial(t, address).Do("SET", "of-an-application", "1")
+	line := "redis-benchmark -u redis://" + address + " -c 1 -n 50 -r 1000 -t set,get -- --runs 2"
+	expectOutput(t, line, exitUsage, `count only the first \(SET\)`)
+	expectOutput(t, line+" --allow-data", exitOK, `\n throughput .*\n SET`, `p50 .*\n SET`, `p99 .*\n SET`)
+}
+
 func TestLineOnTwoServers(t *testing.T) {
 	testkit.Long(t)
 	t.Chdir(t.TempDir())

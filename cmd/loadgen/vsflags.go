@@ -33,6 +33,7 @@ type versusOptions struct {
 	versusFlags []string
 	runs        int
 	turns       time.Duration // length of a turn, if the systems are loaded in turns; 0: runs are not split into turns
+	seedStep    *uint64       // nil unless the runs repeat another program's line
 	suite       *lineSuite    // nil unless the comparison is one test of several
 }
 
@@ -105,6 +106,9 @@ func (o *runCommand) runSeveral(cmd *cobra.Command) error {
 	e := &versus.Experiment{
 		Sides: sides, Runs: o.runs, Turns: o.turns,
 		GatesJudgeFirst: sideBySide, SparesCrowdedMachine: sideBySide, RepeatsMigration: sideBySide,
+	}
+	if slices.ContainsFunc(sides, func(side *versus.Side) bool { return side.Options.System.Attached() }) {
+		e.SeedStep = o.seedStep // only an existing server still has the keys of earlier runs
 	}
 	if sideBySide && !cmd.Flags().Changed("runs") {
 		gates, _ := compare.ParseGates(o.gateFlags.Texts) // runComparison reports a gate that is invalid

@@ -55,6 +55,7 @@ func Benchmark(program string, args []string, input io.Reader, now time.Time) (*
 	}
 	b.Shown = p.shown
 	b.size = max(1, b.size) // as in the originals
+	b.seededByClock = b.seed == now.UnixMilli()
 	b.Flags = append(b.Flags, "--seed", strconv.FormatInt(b.seed, 10))
 	switch {
 	case b.requests > 0 && b.seconds > 0:

@@ -42,6 +42,7 @@ type Translation struct {
 
 	connectSeconds int64 // the line's limit for opening a connection; 0: none
 	counted        int64 // with --sequential: the number for the first __rand_int__ of the next test
+	seededByClock  bool  // the original draws other keys in each call
 }
 
 // Patience is how long a line waits for a stalled server. The originals have no limit.
@@ -67,6 +68,18 @@ func (t *Translation) InPass(spec *workloads.Spec, pass int) *workloads.Spec {
 		next.Commands.Counters = counters
 	}
 	return &next
+}
+
+// SeedStep returns how far apart the seeds of two repetitions of the line are. It gives
+// them the keys that two calls of the original would draw: the same, or unrelated ones.
+func (t *Translation) SeedStep() uint64 {
+	// The tests, passes and clients of a line have consecutive seeds. With a step of 1, a GET
+	// would ask for exactly the keys that another repetition of SET has left on the server.
+	const unrelated = 1_000_000
+	if t.seededByClock {
+		return unrelated
+	}
+	return 0
 }
 
 // Run is one run of a Translation.

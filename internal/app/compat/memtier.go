@@ -77,6 +77,7 @@ func Memtier(args []string, now time.Time) (*Translation, error) {
 		m.Realtime = time.Duration(max(1, m.progressSeconds)) * time.Second
 	}
 	if m.randomize {
+		m.seededByClock = true
 		m.Flags = append(m.Flags, "--seed", strconv.FormatInt(now.UnixMilli(), 10))
 	}
 	if jitter := m.jitterMicros[0] + m.jitterMicros[1]; jitter > 0 {

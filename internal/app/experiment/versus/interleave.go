@@ -117,10 +117,9 @@ func (s *series) takeTurns(ctx context.Context) error {
 			return s.measureLast(ctx, made)
 		}
 		plan.Sides = lists.Map(active, func(i int) string { return s.Sides[i].Name })
-		seed := s.order.Seed + uint64(n)
 		s.progress.BeginRun(s.heading(kept, made, interim))
-		schedule = schedule.Next(plan, seed)
-		if err := s.startAll(ctx, parts, schedule, n, seed); err != nil {
+		schedule = schedule.Next(plan, s.order.Seed+uint64(n)) // a new order of turns, even with the same keys
+		if err := s.startAll(ctx, parts, schedule, n, s.seedOf(n)); err != nil {
 			return err
 		}
 		if ctx.Err() != nil {

@@ -45,6 +45,8 @@ type Experiment struct {
 	RepeatsMigration bool
 	// UntilEvents ends each run shortly after its last event.
 	UntilEvents bool
+	// SeedStep is the distance between the seeds of two repetitions. nil means 1.
+	SeedStep *uint64
 	// Part is nil unless the comparison is one of several in another experiment.
 	Part *Part
 	// Confirm asks the user a question, and returns an error unless the answer is yes. If it
@@ -187,7 +189,7 @@ func (s *series) blocks(ctx context.Context) error {
 	}
 	seeds := make([]uint64, s.Runs)
 	for block := range seeds {
-		seeds[block] = s.order.Seed + uint64(block)
+		seeds[block] = s.seedOf(block)
 	}
 	points := experiment.Grid(s.Sides, seeds, experiment.InBlocks(s.order.Seed), func(c *Side, seed uint64) point {
 		return point{slices.Index(s.Sides, c), seed}
@@ -216,6 +218,11 @@ func (s *series) blocks(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// seedOf returns the seed of a repetition, counted from 0.
+func (s *series) seedOf(repetition int) uint64 {
+	return s.order.Seed + uint64(repetition)*lists.ValueOr(s.SeedStep, 1)
 }
 
 // run returns one run of the comparison, whose record goes to the given folder.
