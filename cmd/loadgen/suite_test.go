@@ -84,7 +84,8 @@ func TestRepeatedLineOnOneServer(t *testing.T) {
 	peer.Dial(t, address).Do("SET", "of-an-application", "1")
 	line := "redis-benchmark -u redis://" + address + " -c 1 -n 50 -r 1000 -t set,get -- --runs 2"
 	expectOutput(t, line, exitUsage, `count only the first \(SET\)`)
-	expectOutput(t, line+" --allow-data", exitOK, `\n throughput .*\n SET`, `p50 .*\n SET`, `p99 .*\n SET`)
+	expectOutput(t, line+" --allow-data --out s", exitOK, `\n throughput .*\n SET`, `p50 .*\n SET`, `p99 .*\n SET`)
+	expectOutput(t, "report s", exitOK, `hit ratio .*\n SET +–\n GET +[\d.]+ %`)
 }
 
 func TestLineOnTwoServers(t *testing.T) {

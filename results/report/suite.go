@@ -46,7 +46,7 @@ type suiteSystem struct {
 }
 
 // suiteDetails lists the metrics that get a table below the answer.
-var suiteDetails = []string{"throughput", "p50", "p99", "cpu"}
+var suiteDetails = []string{"throughput", "p50", "p99", "cpu", "hits"}
 
 // suiteOutput returns a suite in the formats of any comparison.
 func suiteOutput(c *compare.Comparison) Output {
