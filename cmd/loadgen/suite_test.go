@@ -88,6 +88,21 @@ func TestRepeatedLineOnOneServer(t *testing.T) {
 	expectOutput(t, "report s", exitOK, `hit ratio .*\n SET +–\n GET +[\d.]+ %`)
 }
 
+func TestTurnsKeepTheDurationOfALine(t *testing.T) {
+	testkit.Long(t)
+	t.Chdir(t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	line := "memtier --uri redis://" + peer.Start(t) + " -t 1 -c 1 --rate-limiting 200 --test-time 1"
+	expectOutput(t, line+" -- --runs 1 --turns 50ms --out s --vs "+peer.Start(t), exitOK, "throughput")
+	runs, err := rundir.ReadRuns([]string{"s/001-A"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if planned := runs[0].Record.Config.DurationSeconds; planned <= 0 || planned > 2 {
+		t.Errorf("the run was planned for %g s, want about 1 s", planned)
+	}
+}
+
 func TestLineOnTwoServers(t *testing.T) {
 	testkit.Long(t)
 	t.Chdir(t.TempDir())

@@ -103,7 +103,7 @@ func (e *Experiment) checkTurns(progress run.Progress) error {
 func (s *series) takeTurns(ctx context.Context) error {
 	parts := lists.Map(s.Sides, func(*Side) *experiment.Runner { return s.runner.Part() })
 	plan := interleave.Plan{
-		Length: s.Turns, Measured: cmp.Or(s.Sides[0].Options.Duration, engine.DefaultDuration),
+		Length: s.Turns, Measured: s.setups[0].Plan.Duration,
 		Fixed: !s.Adapts, WatchHoldup: machine.WatchHoldup,
 	}
 	var schedule *interleave.Scheduler
