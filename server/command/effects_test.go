@@ -459,6 +459,8 @@ a: EXEC
 `
 
 var (
+	// noEffects matches what a primary sends of its own accord. It pings its replicas every ten seconds.
+	noEffects = regexp.MustCompile(`(?im)^(SELECT 0|PING)\n`)
 	// moments matches Unix times in milliseconds.
 	moments = regexp.MustCompile(`\b\d{13}\b`)
 	// chosen matches members such as m1, which a server may choose at random.
@@ -469,7 +471,7 @@ var (
 // such as timestamps.
 func comparableEffects(stream string) string {
 	now := time.Now().UnixMilli()
-	stream = strings.ReplaceAll(strings.ReplaceAll(stream, "SELECT 0\n", ""), "PING\n", "")
+	stream = noEffects.ReplaceAllString(stream, "")
 	stream = moments.ReplaceAllStringFunc(stream, func(text string) string {
 		at, _ := strconv.ParseInt(text, 10, 64)
 		return fmt.Sprintf("now%+ds", int(math.Round(float64(at-now)/50_000))*50)
