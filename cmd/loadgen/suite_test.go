@@ -98,8 +98,8 @@ func TestTurnsKeepTheDurationOfALine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if planned := runs[0].Record.Config.DurationSeconds; planned <= 0 || planned > 2 {
-		t.Errorf("the run was planned for %g s, want about 1 s", planned)
+	if turns := runs[0].Record.Turns; turns == nil || turns.Count != 20 {
+		t.Errorf("the run had the turns %+v, want 20 of 50 ms", turns)
 	}
 }
 
