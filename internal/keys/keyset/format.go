@@ -261,10 +261,18 @@ var printedAnswer = regexp.MustCompile(`^ *1\) (?:1\) )*[("]`)
 // contain line ends, because people use this format for keys with line ends.
 // The separator is therefore the more frequent of the two. Keys that were
 // written by Java are an exception: they contain zero bytes and other control
-// characters, but are on separate lines.
+// characters, but are on separate lines. So are binary keys in a table.
 func looksLikeNUL(head []byte) bool {
 	zeros := bytes.Count(head, []byte{0})
-	return zeros > bytes.Count(head, []byte{'\n'}) && 2*controls(head) < zeros && 2*bytes.Count(head, []byte{0, 0}) < zeros
+	if zeros <= bytes.Count(head, []byte{'\n'}) || 2*controls(head) >= zeros || 2*bytes.Count(head, []byte{0, 0}) >= zeros {
+		return false
+	}
+	line, length, _ := firstLine(head)
+	if bytes.IndexByte(line, 0) >= 0 {
+		return true
+	}
+	c, _ := header(head[:length], allSeparators)
+	return c == nil || c.known() < 2
 }
 
 // controls counts the control characters in head, other than NUL, line ends,

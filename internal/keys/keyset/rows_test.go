@@ -21,6 +21,7 @@ func FuzzRows(f *testing.F) {
 		out := csv.NewWriter(&text)
 		row := make([]string, len(RowColumns))
 		row[2] = human.SheetText(key)
+		row[slices.Index(RowColumns, "slot")] = "7" // every row of a dump has one, so none is blank
 		if key == "" || strings.IndexByte("=+-@\t\r", row[2][0]) >= 0 {
 			if key != "" {
 				t.Fatalf("a spreadsheet would treat %q as a formula", row[2])
@@ -38,6 +39,20 @@ func FuzzRows(f *testing.F) {
 			t.Fatalf("%q came back as %q; %+v", key, got, s.Bad)
 		}
 	})
+}
+
+// TestZeroBytesInATable checks that zero bytes separate keys only in a file without a header.
+func TestZeroBytesInATable(t *testing.T) {
+	for text, want := range map[string]int{
+		"key,bytes\ntenant\x00a\x001,70\ntenant\x00b\x002,90\n":    2,
+		"key\tbytes\ntenant\x00a\x001\t70\ntenant\x00b\x002\t90\n": 2,
+		"key\nwith a line end\x00b\x00c\x00":                       3,
+		"key,bytes\x00b\x00c\x00":                                  3,
+	} {
+		if s := readString(t, text, Options{}); int(s.Keys) != want {
+			t.Errorf("%q: got %d keys, want %d", text, s.Keys, want)
+		}
+	}
 }
 
 func TestRowsEditedInASpreadsheet(t *testing.T) {
