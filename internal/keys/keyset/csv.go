@@ -29,12 +29,12 @@ type columns struct {
 	count     int // the number of columns; 0: it can differ from record to record
 	at        [columnsKnown]int
 	separator byte
-	literal   bool   // quotes are a part of the keys
-	padded    bool   // blanks beside separators are not a part of the fields
-	rows      bool   // the table has the columns listed in RowColumns
-	counts    bool   // the key column has a name such as keys, which could also mean a number of keys
-	summed    bool   // another column counts keys
-	unit      uint64 // the bytes in one unit of the bytes column; 0: the unit is bytes
+	literal   bool // quotes are a part of the keys
+	padded    bool // blanks beside separators are not a part of the fields
+	rows      bool // the table has the columns listed in RowColumns
+	counts    bool // the key column has a name such as keys, which could also mean a number of keys
+	summed    bool // another column counts keys
+	sizes     sizeFormat
 }
 
 const absent = -1
@@ -306,30 +306,6 @@ func quantity(text []byte) (uint64, error) {
 		return 0, err
 	}
 	return rounded(whole, fraction, exponent, 1)
-}
-
-// sizedCell matches a number with its unit: 12KB, 1.5 MiB, 100B.
-var sizedCell = regexp.MustCompile(`^\s*([0-9][0-9.,]*)\s*(?i:(b|bytes?)|([kmgt])i?b?)\s*$`)
-
-// quantityIn parses a number in the given unit, and returns the number of
-// bytes. If the text contains a unit of its own, that unit takes precedence.
-func quantityIn(text []byte, unit uint64) (uint64, error) {
-	if end := len(text) - 1; end > 0 && text[end] > '9' {
-		if m := sizedCell.FindSubmatch(text); m != nil {
-			text, unit = m[1], 1
-			if len(m[3]) > 0 {
-				unit = byteUnits[strings.ToLower(string(m[3]))+"b"]
-			}
-		}
-	}
-	if unit <= 1 || isMissing(text) {
-		return quantity(text)
-	}
-	whole, fraction, exponent, ok := splitNumber(text)
-	if !ok {
-		return 0, errors.New("want a number")
-	}
-	return rounded(whole, fraction, exponent, unit)
 }
 
 // splitNumber splits a decimal number into its parts. The decimal point may be

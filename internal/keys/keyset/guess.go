@@ -14,7 +14,8 @@ import (
 // separator, guess therefore also checks the rest of the line, to make sure
 // that the number is not a part of the key.
 func (found *recognition) guess(head, separators []byte) (*columns, error) {
-	if c, _ := guessColumns(head, separators); c != nil {
+	declared := len(separators) == 1 // by a line such as sep=;
+	if c, _ := guessColumns(head, separators); c != nil && (declared || !commasAreDecimal(head)) {
 		if err := c.checkColumnCount(head); err != nil {
 			return c, err
 		}
@@ -22,7 +23,7 @@ func (found *recognition) guess(head, separators []byte) (*columns, error) {
 		return c, err
 	}
 	loose := []byte{' ', ';', '|'}
-	if len(separators) == 1 {
+	if declared {
 		loose = nil
 	}
 	for _, separator := range append(bytes.Clone(separators), loose...) {

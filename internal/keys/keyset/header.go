@@ -102,6 +102,7 @@ func (found *recognition) table(f Format, head []byte) (err error) {
 	if !c.rows {
 		c.padded = f == Auto && !c.literal
 	}
+	c.sizes.grouping = c.guessGrouping(head)
 	if !utf8.Valid(head[:bytes.LastIndexByte(head, '\n')+1]) {
 		found.remark = "some text is not in UTF-8; its keys are read as raw bytes. If a spreadsheet saved it, save it as CSV UTF-8"
 	}
@@ -207,7 +208,7 @@ func parseHeader(line []byte, separator byte, rest []byte) *columns {
 			plain = plain && (known != keyColumn || columnName(text) != "name")
 			c.counts = c.counts || known == keyColumn && strings.HasSuffix(columnName(text), "keys")
 			if known == bytesColumn {
-				c.unit = unit
+				c.sizes.unit = unit
 			}
 		case ok && known == keyColumn && strings.HasSuffix(columnName(text), "keys"):
 			c.summed = true

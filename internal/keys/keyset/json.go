@@ -49,13 +49,13 @@ func (w *worker) addJSONLine(line []byte) error {
 	var k jsonKey
 	if err := json.Unmarshal(line, &k); err != nil {
 		if p, unit, ok := jsonFields(line); ok && k.KeyBytes == nil { // the numbers may have the forms that occur in tables, such as "n/a" or "1.5 KB"
-			return w.addRow(&p, unit)
+			return w.addRow(&p, sizeFormat{unit: unit})
 		}
 		return fmt.Errorf("JSON: %w", err)
 	}
 	if k.Key == nil || k.Bytes == nil && k.Size == nil && k.SizeBytes == nil {
 		if p, unit, ok := jsonFields(line); ok && (k.Key == nil || p[bytesColumn] != nil) {
-			return w.addRow(&p, unit)
+			return w.addRow(&p, sizeFormat{unit: unit})
 		}
 	}
 	if k.Key == nil {
@@ -122,7 +122,7 @@ func (w *worker) addJSONEntry(k *jsonKey) error {
 			p[expiryColumn] = strconv.AppendFloat(nil, at, 'f', 0, 64)
 		}
 	}
-	return w.addRow(&p, 1)
+	return w.addRow(&p, sizeFormat{})
 }
 
 // looksLikeJSON reports whether the text begins with an object that has a key.

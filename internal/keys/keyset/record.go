@@ -62,15 +62,14 @@ func (w *worker) addRecord(c *columns, record []byte, plain bool) error {
 	if c.rows {
 		p.fromRow()
 	}
-	return w.addRow(&p, c.unit)
+	return w.addRow(&p, c.sizes)
 }
 
-// addRow adds the key of a record or a JSON object. unit is the unit of the
-// bytes column.
-func (w *worker) addRow(p *rowValues, unit uint64) (err error) {
+// addRow adds the key of a record or a JSON object.
+func (w *worker) addRow(p *rowValues, sizes sizeFormat) (err error) {
 	e := &w.current
 	*e = Key{Text: p[keyColumn]}
-	if e.Bytes, err = quantityIn(p[bytesColumn], unit); err != nil {
+	if e.Bytes, err = sizes.parse(p[bytesColumn]); err != nil {
 		return fmt.Errorf("bytes %s: %w", snippet(p[bytesColumn]), err)
 	}
 	e.HasBytes, e.HasOps = p[bytesColumn] != nil, p[opsColumn] != nil && !isMissing(p[opsColumn])

@@ -1,0 +1,116 @@
+package keyset
+
+import (
+	"bytes"
+	"errors"
+	"regexp"
+	"strings"
+)
+
+// sizeFormat says how an input writes its sizes.
+type sizeFormat struct {
+	unit     uint64 // the bytes in one unit; 0: the unit is bytes
+	grouping string // the characters that may separate thousands
+}
+
+var (
+	// sizedCell matches a number with its unit: 12KB, 1.5 MiB, 100B.
+	sizedCell = regexp.MustCompile(`^([0-9][0-9.,]*)\s*(?i:(b|bytes?)|([kmgt])i?b?)$`)
+
+	// ambiguousNumber matches a number such as 1,024 or 1.024, which is a fraction
+	// in some countries and a thousand times as much in others.
+	ambiguousNumber = regexp.MustCompile(`^[1-9][0-9]{0,2}[.,][0-9]{3}$`)
+)
+
+// parse returns the bytes that a cell stands for. It refuses a number that may have a
+// thousands separator.
+func (f sizeFormat) parse(cell []byte) (uint64, error) {
+	number, unit := cutUnit(cell, f.unit)
+	if unit > 1 && bytes.ContainsAny(number, f.grouping) && ambiguousNumber.Match(number) {
+		return 0, errors.New("could be a fraction or have a thousands separator: write sizes without thousands separators, and with at most two decimals")
+	}
+	return inBytes(number, unit)
+}
+
+// guessGrouping returns the characters that may separate thousands in a table's sizes.
+// The first size that can only be a fraction shows which character does not.
+func (c *columns) guessGrouping(head []byte) string {
+	const manyWhole = 10 // a column with so many whole numbers and no clear fraction is probably rounded
+	whole := 0
+	for record := range c.records(head) {
+		var p rowValues
+		if c.pickRecord(record, &p) != nil {
+			continue
+		}
+		number, unit := cutUnit(p[bytesColumn], c.sizes.unit)
+		switch {
+		case unit <= 1 || !decimalNumber.Match(number) || ambiguousNumber.Match(number):
+			continue
+		case bytes.ContainsRune(number, ','):
+			return "."
+		case bytes.ContainsRune(number, '.'):
+			return ","
+		}
+		whole++
+	}
+	switch {
+	case whole >= manyWhole:
+		return ".,"
+	case c.separator == ';': // spreadsheets use it where numbers have a decimal comma
+		return "."
+	}
+	return ","
+}
+
+// commasAreDecimal reports whether all records are like user:1;1,5 KB, with different
+// keys before the semicolon. Their commas then separate no columns.
+func commasAreDecimal(head []byte) bool {
+	seen := map[string]bool{}
+	for record := range noColumns(';').records(head) {
+		at := bytes.LastIndexByte(record, ';')
+		number, unit := cutUnit(record[at+1:], 1)
+		if at < 0 || unit == 1 || !decimalNumber.Match(number) || seen[string(record[:at])] {
+			return false
+		}
+		seen[string(record[:at])] = true
+	}
+	return true
+}
+
+// quantityIn parses a number in the given unit, and returns the number of
+// bytes. It takes both a point and a comma for a decimal separator.
+func quantityIn(text []byte, unit uint64) (uint64, error) {
+	return inBytes(cutUnit(text, unit))
+}
+
+// cutUnit splits a cell into its number and the bytes in its unit. A unit in the
+// cell takes precedence over that of the column.
+func cutUnit(cell []byte, columnUnit uint64) (number []byte, unit uint64) {
+	cell = bytes.TrimSpace(cell)
+	if len(cell) == 0 || isDigit(cell[len(cell)-1]) {
+		return cell, columnUnit // a quick answer for nearly all cells
+	}
+	m := sizedCell.FindSubmatch(cell)
+	switch {
+	case m == nil:
+		return cell, columnUnit
+	case len(m[3]) == 0:
+		return m[1], 1
+	}
+	return m[1], byteUnits[strings.ToLower(string(m[3]))+"b"]
+}
+
+// inBytes parses a number, and multiplies it by its unit.
+func inBytes(number []byte, unit uint64) (uint64, error) {
+	if unit <= 1 || isMissing(number) {
+		return quantity(number)
+	}
+	whole, fraction, exponent, ok := splitNumber(number)
+	if !ok && thousands.Match(number) {
+		return 0, errors.New("want a number without thousands separators")
+	}
+	if !ok {
+		return 0, errors.New("want a number")
+	}
+	return rounded(whole, fraction, exponent, unit)
+}

@@ -1,0 +1,81 @@
+package keyset
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// TestThousandsSeparatorInASize checks that 1,500 KB never counts as 1.5 KB.
+func TestThousandsSeparatorInASize(t *testing.T) {
+	for name, table := range map[string]string{
+		"unit in the header":       "key,size (KB)\na,\"1,500\"\nb,2\n",
+		"unit in the cell":         "key,size\na,\"1,500 KB\"\nb,2 KB\n",
+		"tabs":                     "key\tsize (KB)\na\t1,500\nb\t2\n",
+		"tabs and a decimal comma": "key\tsize (KB)\na\t1.500\nb\t2,0\n",
+		"semicolons":               "key;size (KB)\na;1.500\nb;2\n",
+		"semicolons and a point":   "key;size (KB)\na;1,500\nb;2.0\n",
+		"among whole numbers":      "key\tsize (KB)\na\t1.500\nb\t2\n" + strings.Repeat("c\t0\n", 10),
+		"with decimals":            "key\tsize (KB)\na\t1,500.25\nb\t2\n",
+		"no header":                "a\t1,500KB\nb\t2KB\n",
+	} {
+		s := readString(t, table, Options{BadLines: 5})
+		if s.Bytes != 2048 || s.BadLines != 1 || !strings.Contains(fmt.Sprint(s.Bad), "thousands separator") {
+			t.Errorf("%s: got %d bytes and the bad lines %v, want only the 2048 bytes of b", name, s.Bytes, s.Bad)
+		}
+	}
+}
+
+func TestFractionInASize(t *testing.T) {
+	for name, table := range map[string]string{
+		"commas":                     "key,size (KB)\na,1.500\nb,2\n",
+		"commas and a decimal comma": "key,size (KB)\na,\"3,250\"\nb,\"0,250\"\n",
+		"tabs and a decimal comma":   "key\tsize\na\t1,500 KB\nb\t2,0 KB\n",
+		"semicolons":                 "key;size (KB)\na;1,500\nb;2\n",
+		"semicolons and a point":     "key;size (KB)\na;3.250\nb;0.25\n",
+		"semicolons and no header":   "a;1,5 KB\nb;2,0 KB\n",
+		"a space after the unit":     "key,size\na,1.5KB \nb,2KB\n",
+	} {
+		s := readString(t, table, Options{BadLines: 5})
+		if s.Bytes != 3584 || s.BadLines != 0 {
+			t.Errorf("%s: got %d bytes and the bad lines %v, want 3584 bytes", name, s.Bytes, s.Bad)
+		}
+	}
+}
+
+func TestSemicolonsInKeysBeforeASize(t *testing.T) {
+	for _, table := range []string{"a;1,1KB\na;2,2KB\n", "sep=,\na;1,1KB\nb;2,2KB\n"} {
+		if s := readString(t, table, Options{}); s.Bytes != 3072 {
+			t.Errorf("%q: got %d bytes, want 3072", table, s.Bytes)
+		}
+	}
+}
+
+// FuzzSizes writes a whole number of units in the ways of spreadsheets. It must be read
+// exactly, and may be refused only for its thousands separators.
+func FuzzSizes(f *testing.F) {
+	f.Add(uint32(0), uint8(0), false, false)
+	f.Add(uint32(1024), uint8(1), true, false)
+	f.Add(uint32(999999), uint8(2), true, true)
+	f.Fuzz(func(t *testing.T, count uint32, power uint8, grouped, decimalComma bool) {
+		units := []string{"B", " KB", "MiB "}
+		power %= uint8(len(units))
+		want := uint64(count) << (10 * power)
+		separator := ","
+		if decimalComma {
+			separator = "."
+		}
+		number := fmt.Sprint(count)
+		for at := len(number) - 3; grouped && at > 0; at -= 3 {
+			number = number[:at] + separator + number[at:]
+		}
+		cell := number + units[power]
+		got, err := sizeFormat{grouping: separator}.parse([]byte(cell))
+		if err != nil && (strings.Contains(number, separator) || want > MaxAmount) {
+			return
+		}
+		if err != nil || got != want {
+			t.Errorf("%q: got %d, %v, want %d", cell, got, err, want)
+		}
+	})
+}
