@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -201,6 +203,9 @@ func isPacked(data []byte) bool {
 	return err != nil || f.Packed != ""
 }
 
+// cellWithUnit matches a cell such as 12KB. The naive reader knows no units, and FuzzSizes tests them.
+var cellWithUnit = regexp.MustCompile(`(?im)[0-9][.,]*\s*(b|bytes?|[kmgt]i?b?)[^\pL\pN]*(,|$)`)
+
 func FuzzRead(f *testing.F) {
 	for i, seed := range []string{"a\n\"b\\x00\"\r\n\n{t}c", "\"a\n\"\"", "\x00\x00{a}\x00", "a,1,2\n\"x\"\"y\",3\n,,\n\"open,1"} {
 		f.Add([]byte(seed), uint8(i), uint8(3), uint8(9))
@@ -215,11 +220,16 @@ func FuzzRead(f *testing.F) {
 		if o.Format == CSV {
 			o.lineBytes = 1 << 12 // with this limit, an open quote always ends at the same place
 			text = "first,1,2\n" + text
-			if len(text) > o.lineBytes {
+			if len(text) > o.lineBytes || cellWithUnit.MatchString(text) {
 				return
 			}
 			want.readCSV(text, o.lineBytes)
-			compare(t, readString(t, text, o), want)
+			o.Stdin = strings.NewReader(text)
+			s, err := Read(context.Background(), []string{"-"}, o)
+			if err != nil && !errors.Is(err, errTotal) { // a table with a totals row is still counted
+				t.Fatalf("%q: %v", text, err)
+			}
+			compare(t, s, want)
 			return
 		}
 		o.keyBytes = uint64(3 * o.lineBytes / 2)
@@ -250,7 +260,7 @@ func FuzzReadCSVAnyLimit(f *testing.F) {
 			} else if fmt.Sprint(s.Keys, s.Bytes, s.Lines, s.BadLines, s.Bad) != fmt.Sprint(first.Keys, first.Bytes, first.Lines, first.BadLines, first.Bad) {
 				t.Fatalf("3 threads: %d lines, %d keys, bad %v\n1 thread: %d lines, %d keys, bad %v", s.Lines, s.Keys, s.Bad, first.Lines, first.Keys, first.Bad)
 			}
-			if lines := int64(bytes.Count(data, []byte{'\n'})); s.Lines != lines && s.Lines != lines+1 {
+			if lines := int64(bytes.Count(unpack.DecodeText(data), []byte{'\n'})); s.Lines != lines && s.Lines != lines+1 {
 				t.Fatalf("counted %d lines in an input with %d newlines", s.Lines, lines)
 			}
 		}
