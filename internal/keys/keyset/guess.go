@@ -14,8 +14,10 @@ import (
 // separator, guess therefore also checks the rest of the line, to make sure
 // that the number is not a part of the key.
 func (found *recognition) guess(head, separators []byte) (*columns, error) {
-	declared := len(separators) == 1 // by a line such as sep=;
-	if c, _ := guessColumns(head, separators); c != nil && (declared || !commasAreDecimal(head)) {
+	if c, _ := guessColumns(head, separators); c != nil {
+		if len(separators) > 1 && commasMayBeDecimal(head) {
+			return c, errCommaOrSemicolon
+		}
 		if err := c.checkColumnCount(head); err != nil {
 			return c, err
 		}
@@ -23,7 +25,7 @@ func (found *recognition) guess(head, separators []byte) (*columns, error) {
 		return c, err
 	}
 	loose := []byte{' ', ';', '|'}
-	if declared {
+	if len(separators) == 1 {
 		loose = nil
 	}
 	for _, separator := range append(bytes.Clone(separators), loose...) {

@@ -50,8 +50,9 @@ func (c *columns) guessGrouping(head []byte) string {
 			return "."
 		case bytes.ContainsRune(number, '.'):
 			return ","
+		case string(number) != "0": // small sizes are 0 also in a column of fractions
+			whole++
 		}
-		whole++
 	}
 	switch {
 	case whole >= manyWhole:
@@ -62,9 +63,11 @@ func (c *columns) guessGrouping(head []byte) string {
 	return ","
 }
 
-// commasAreDecimal reports whether all records are like user:1;1,5 KB, with different
-// keys before the semicolon. Their commas then separate no columns.
-func commasAreDecimal(head []byte) bool {
+var errCommaOrSemicolon = errors.New("either semicolons or commas could separate the keys from their sizes: put the line key;size or key,size above")
+
+// commasMayBeDecimal reports whether all records are like user:1;1,5 KB, with different
+// keys before the semicolon.
+func commasMayBeDecimal(head []byte) bool {
 	seen := map[string]bool{}
 	for record := range noColumns(';').records(head) {
 		at := bytes.LastIndexByte(record, ';')

@@ -1,6 +1,7 @@
 package keyset
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -15,7 +16,6 @@ func TestThousandsSeparatorInASize(t *testing.T) {
 		"tabs and a decimal comma": "key\tsize (KB)\na\t1.500\nb\t2,0\n",
 		"semicolons":               "key;size (KB)\na;1.500\nb;2\n",
 		"semicolons and a point":   "key;size (KB)\na;1,500\nb;2.0\n",
-		"among whole numbers":      "key\tsize (KB)\na\t1.500\nb\t2\n" + strings.Repeat("c\t0\n", 10),
 		"with decimals":            "key\tsize (KB)\na\t1,500.25\nb\t2\n",
 		"no header":                "a\t1,500KB\nb\t2KB\n",
 	} {
@@ -33,13 +33,27 @@ func TestFractionInASize(t *testing.T) {
 		"tabs and a decimal comma":   "key\tsize\na\t1,500 KB\nb\t2,0 KB\n",
 		"semicolons":                 "key;size (KB)\na;1,500\nb;2\n",
 		"semicolons and a point":     "key;size (KB)\na;3.250\nb;0.25\n",
-		"semicolons and no header":   "a;1,5 KB\nb;2,0 KB\n",
+		"among zeros":                "key,size (KB)\na,3.500\n" + strings.Repeat("b,0\n", 10),
 		"a space after the unit":     "key,size\na,1.5KB \nb,2KB\n",
 	} {
 		s := readString(t, table, Options{BadLines: 5})
 		if s.Bytes != 3584 || s.BadLines != 0 {
 			t.Errorf("%s: got %d bytes and the bad lines %v, want 3584 bytes", name, s.Bytes, s.Bad)
 		}
+	}
+}
+
+func TestAmbiguousSizeAmongWholeNumbers(t *testing.T) {
+	s := readString(t, "key\tsize (KB)\na\t1.500\n"+strings.Repeat("b\t1\n", 10), Options{})
+	if s.Bytes != 10240 || s.BadLines != 1 {
+		t.Errorf("got %d bytes and %d bad lines, want 10240 and 1", s.Bytes, s.BadLines)
+	}
+}
+
+func TestDecimalCommasWithoutAHeader(t *testing.T) {
+	_, err := Read(t.Context(), []string{"-"}, Options{Stdin: strings.NewReader("a;1,5 KB\nb;2,0 KB\n")})
+	if !errors.Is(err, errCommaOrSemicolon) {
+		t.Errorf("got %v, want a request for a header", err)
 	}
 }
 
