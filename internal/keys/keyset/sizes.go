@@ -25,6 +25,9 @@ var (
 // parse returns the bytes that a cell stands for. It refuses a number that may have a
 // thousands separator.
 func (f sizeFormat) parse(cell []byte) (uint64, error) {
+	if n, ok := shortNumber(cell); ok && f.unit <= 1 {
+		return n, nil // a quick answer for nearly all cells
+	}
 	number, unit := cutUnit(cell, f.unit)
 	if unit > 1 && bytes.ContainsAny(number, f.grouping) && ambiguousNumber.Match(number) {
 		return 0, errors.New("could be a fraction or have a thousands separator: write sizes without thousands separators, and with at most two decimals")
@@ -91,7 +94,7 @@ func quantityIn(text []byte, unit uint64) (uint64, error) {
 func cutUnit(cell []byte, columnUnit uint64) (number []byte, unit uint64) {
 	cell = bytes.TrimSpace(cell)
 	if len(cell) == 0 || isDigit(cell[len(cell)-1]) {
-		return cell, columnUnit // a quick answer for nearly all cells
+		return cell, columnUnit
 	}
 	m := sizedCell.FindSubmatch(cell)
 	switch {
