@@ -3,6 +3,7 @@ package workloads
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
@@ -97,10 +98,11 @@ func (w *Workload) Describe() string {
 	return b.String()
 }
 
-// requestShare returns the share of the requests whose operation has chosen a family.
+// requestShare returns the share of the requests that name a key of a family. A request with
+// keys of several families counts for each.
 func (w *Workload) requestShare(f *family) (share float64) {
-	for _, p := range w.load.picks {
-		for r := p.request; r != nil && p.family == f; r = r.next {
+	for _, p := range w.load.eachRequest() {
+		if slices.Contains(p.namedFamilies(), f) {
 			share += p.share
 		}
 	}

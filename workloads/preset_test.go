@@ -1,8 +1,10 @@
 package workloads
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -90,6 +92,64 @@ operations:
 `, Options{Streams: 1})
 	if text := w.Describe(); !strings.Contains(text, "; 56.0 % of the requests") || !strings.Contains(text, "; 44.0 % of the requests") {
 		t.Errorf("want 56 %% and 44 %% in:\n%s", text)
+	}
+}
+
+// The truth is the number of generated requests that contain a key of the family.
+func TestAFamilysShareCountsTheRequestsThatNameIt(t *testing.T) {
+	for name, operation := range map[string]string{
+		"iteration":    `iteration: true, steps: [{command: GET, family: user}, {command: GET, family: cart}, {command: SET, family: cart}]`,
+		"steps":        `steps: [{command: GET, family: cart}, {command: GET, family: user}, {command: SET, family: user}]`,
+		"transaction":  `transaction: true, steps: [{command: GET, family: user}, {command: GET, family: cart}, {command: SET, family: cart}]`,
+		"two keys":     `command: "EXISTS {key} {key:cart}", families: [user]`,
+		"several keys": `command: MGET, count: "3", families: [cart]`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := mustParse(t, `
+name: shop
+keys: 100
+families:
+  - {name: user, key: "user:{%d}"}
+  - {name: cart, key: "cart:{%d}"}
+operations:
+  - {command: GET, weight: 1, families: [user]}
+  - {name: other, weight: 3, `+operation+`}
+`, Options{Streams: 1})
+			const requests = 20000
+			for i := range w.families {
+				f := &w.families[i]
+				var r request.Request
+				stream, naming := w.Stream(0), 0
+				for range requests {
+					stream.Next(&r)
+					if bytes.Contains(r.Frame, []byte(f.name+":{")) {
+						naming++
+					}
+				}
+				if got, want := w.requestShare(f), float64(naming)/requests; math.Abs(got-want) > 0.01 {
+					t.Errorf("%s has the share %.3f, but is in %.3f of the requests", f.name, got, want)
+				}
+			}
+		})
+	}
+}
+
+// The ten carts are a hundredth of the keys, and get two requests in four.
+func TestTheHottestKeysMayBeThoseOfALaterStep(t *testing.T) {
+	w := mustParse(t, `
+name: shop
+keys: 1000
+families:
+  - {name: user, key: "user:%d", share: 99}
+  - {name: cart, key: "cart:%d", share: 1}
+operations:
+  - {command: GET, families: [user]}
+  - {name: buy, steps: [{command: GET, family: user}, {command: GET, family: cart}, {command: SET, family: cart}]}
+source: a test
+published: {hottest: {1%: 50}}
+`, Options{Streams: 1})
+	if got := w.newTally().hottestPercent("1%"); math.Abs(got-50) > 1 {
+		t.Errorf("the hottest keys get %.1f %% of the requests, want 50 %%", got)
 	}
 }
 

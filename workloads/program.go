@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -301,4 +302,16 @@ func (p *pick) familyOf(c *callProgram) *family {
 		return c.family
 	}
 	return p.family
+}
+
+// namedFamilies returns the family of each placeholder for keys in the pick's first request, in order.
+func (p *pick) namedFamilies() (families []*family) {
+	for _, c := range p.request.calls {
+		for _, s := range c.steps {
+			if s.kind == argKey || s.kind == argKeys || s.kind == argPairs {
+				families = append(families, cmp.Or(s.family, p.familyOf(c)))
+			}
+		}
+	}
+	return families
 }

@@ -231,7 +231,7 @@ func (t *tally) hottestPercent(part string) float64 {
 	var name []byte
 	for i := range t.w.families {
 		f := &t.w.families[i]
-		probabilities, share := f.probabilities(), t.w.requestShare(f)
+		probabilities, share := f.probabilities(), t.w.firstKeyShare(f)
 		if probabilities == nil {
 			return math.NaN()
 		}
@@ -243,6 +243,17 @@ func (t *tally) hottestPercent(part string) float64 {
 	slices.SortFunc(keys, func(a, b counted) int { return cmp.Compare(b.probability, a.probability) })
 	hottest := lists.SumOf(keys[:hottestKeys(part, len(keys))], func(k counted) int { return k.uses })
 	return percent(hottest, lists.SumOf(keys, func(k counted) int { return k.uses }))
+}
+
+// firstKeyShare returns the share of the requests whose first key is of a family, since a tally
+// counts only that key.
+func (w *Workload) firstKeyShare(f *family) (share float64) {
+	for _, p := range w.load.eachRequest() {
+		if slices.Index(p.namedFamilies(), f) == 0 {
+			share += p.share
+		}
+	}
+	return share
 }
 
 func (t *tally) usedOncePercent() float64 {
