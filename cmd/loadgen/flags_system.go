@@ -56,7 +56,7 @@ func registerNodes(f *pflag.FlagSet, o *system.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
 		f.IntVar(&o.Nodes, "nodes", engine.DefaultNodes, "number of local nodes to start; recordings and existing clusters have their own")
 		f.IntVar(&o.Cores, "cores", 0, "CPUs for each local system: nodes × threads")
-		f.StringVar(&o.Control, "control", system.ControlAuto, "how local reference nodes agree on who owns the slots: pushed (loadgen tells them), gossip (as in Redis Cluster, so that replicas take over), raft (by consensus; replicas take over too), or auto (gossip for runs that cut nodes off, that move slots atomically, or that have replicas and events that take nodes away)")
+		f.StringVar(&o.Control, "control", system.ControlAuto, "how nodes of the built-in server agree on who owns the slots: pushed (loadgen tells them), gossip (as in Redis Cluster, so that replicas take over), raft (by consensus; replicas take over too), or auto (gossip for runs that cut nodes off, that move slots atomically, or that have replicas and events that take nodes away)")
 		cli.SetChoices(f, "control", system.ControlPushed, system.ControlGossip, system.ControlRaft, system.ControlAuto)
 		f.StringVar(&o.ServerCPUs, "server-cpus", "", "`CPUs` for local servers, such as 0,2-3; Linux only (default: not pinned)")
 		connflags.RegisterMap(f, &o.Maps, "the existing cluster")

@@ -60,7 +60,7 @@ timeouts.`,
 	f.IntSliceVar(&e.Slots, "slots", []int{1024, 4096, 65536}, "numbers of `slots`, other than 16384, for which to compute the traffic; 0: none")
 	f.StringVar(&e.Target, "target", products.Reference, "`system` to start: "+system.Those(system.Gossips, "or"))
 	cli.SetChoices(f, "target", products.Targets(system.Gossips)...)
-	f.StringVar(&e.Binary, "binary", "", "`path` of the server to start (default: from PATH; reference nodes run loadgen itself)")
+	f.StringVar(&e.Binary, "binary", "", "`path` of the server to start (default: from PATH; the built-in server is loadgen itself)")
 	f.DurationVar(&e.Timeout, "node-timeout", 15*time.Second, "cluster-node-timeout of all nodes, which decides how often they ping each other")
 	f.StringVar(&format, "format", output.Table, "")
 	offerFormats(f, output.WithTables(gossip.Tables...))

@@ -55,8 +55,8 @@ func newRoot(p *program) *cobra.Command {
 		Long: `loadgen benchmarks Redis, Valkey or Dragonfly, single servers or clusters:
 throughput, p99, migration time and slot skew, as a table, Markdown or CSV.
 
-Without a subcommand it does the same as "loadgen run": it starts a reference
-cluster of 3 nodes on this machine, fills it, finds its peak throughput,
+Without a subcommand it does the same as "loadgen run": it starts 3 nodes of the
+built-in server on this machine, fills them, finds their peak throughput,
 measures latency in an open loop at a lower target rate, migrates 100 slots
 midway, and stops the cluster. Several systems get a column each.
 

@@ -39,7 +39,7 @@ func newUp(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "up [SYSTEM]",
 		Short: "Start a cluster on this machine and keep it until Ctrl-C",
-		Example: `  # three reference nodes on free ports
+		Example: `  # three nodes of the built-in server, on free ports
   loadgen up
 
   # a practice cluster for analyze on the ports 7000 to 7002, with traffic

@@ -246,7 +246,7 @@ func systemName(rec *results.Record) string {
 	case isReference(rec) && rec.Target.Mode == "cluster":
 		name = product.ReferenceLabel
 	case isReference(rec):
-		name = "the reference server"
+		name = product.StandaloneReferenceLabel
 	}
 	if n := rec.NodesAtStart(); n > 1 {
 		name += fmt.Sprintf(" (%d nodes)", n)

@@ -46,6 +46,12 @@ func ProductName(stored string) string {
 	return BuiltIn
 }
 
+// LabelText returns a label of JSON or CSV, such as "the reference cluster (3 nodes)", for people.
+func LabelText(label string) string {
+	name := "the " + BuiltIn
+	return strings.NewReplacer(product.ReferenceLabel, name, product.StandaloneReferenceLabel, name).Replace(label)
+}
+
 // TargetName returns the name of a run's target for people, such as "Redis 7.0.15".
 func TargetName(t results.Target) string {
 	if t.Product == product.Reference {

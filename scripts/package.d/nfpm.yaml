@@ -11,7 +11,7 @@ description: |
   Benchmark and keyset analysis for Redis-protocol clusters
   loadgen measures throughput, latency and slot migration of Redis, Valkey and
   Dragonfly clusters. slotbench-analyze reports hot slots and plans rebalances.
-  slotbench-server is a reference cluster node.
+  slotbench-server is one node of the built-in server.
 contents:
   - {src: "${FOLDER}/loadgen", dst: /usr/bin/loadgen, expand: true}
   - {src: "${FOLDER}/analyze", dst: /usr/bin/slotbench-analyze, expand: true}

@@ -32,8 +32,11 @@ const (
 	Reference = "slotbench" // the reference server
 )
 
-// ReferenceLabel stands for Reference and its version in some fields of JSON and CSV.
-const ReferenceLabel = "the reference cluster"
+// These labels stand for Reference and its version in some fields of JSON and CSV.
+const (
+	ReferenceLabel           = "the reference cluster"
+	StandaloneReferenceLabel = "the reference server" // in trends, outside cluster mode
+)
 
 // Product is a row of the table. Only Name is required: the zero value of every trait
 // is the cautious choice for an unknown server.

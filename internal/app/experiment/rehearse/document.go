@@ -7,7 +7,6 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
@@ -83,7 +82,7 @@ func (r *Report) assumptions() []string {
 	if r.Network != (Network{}) {
 		network = "with a calculated delay for the network"
 	}
-	servers := fmt.Sprintf("%s on %s", strings.Replace(setup.Product, product.ReferenceLabel, "the "+tables.BuiltIn, 1), human.Counted(setup.Nodes+setup.Added, "node"))
+	servers := fmt.Sprintf("%s on %s", tables.LabelText(setup.Product), human.Counted(setup.Nodes+setup.Added, "node"))
 	if setup.Replicas > 0 {
 		servers += " with " + human.Counted(setup.Replicas, "replica") + " each"
 		if setup.Added > 0 && setup.AddedReplicas == 0 {

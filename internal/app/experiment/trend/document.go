@@ -68,7 +68,7 @@ func (h *History) answer(shown []Series) (lines []human.Line) {
 
 func (s *Series) sections(terminal bool) []human.Section {
 	dates := s.calendar()
-	overview := human.Section{Role: human.Detail, Title: s.Name + " on " + s.System, Table: s.table(terminal), Notes: s.notes(dates)}
+	overview := human.Section{Role: human.Detail, Title: s.Name + " on " + tables.LabelText(s.System), Table: s.table(terminal), Notes: s.notes(dates)}
 	if len(s.countedBatches()) == 0 {
 		overview.Table = nil
 		return []human.Section{overview}

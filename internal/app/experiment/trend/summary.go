@@ -35,7 +35,7 @@ func (h *History) origin() human.Origin {
 		return human.Origin{}
 	}
 	newest := h.Series[0].newest()
-	systems := lists.Map(h.Series, func(s Series) string { return s.System })
+	systems := lists.Map(h.Series, func(s Series) string { return tables.LabelText(s.System) })
 	return human.Origin{Subject: tables.Distinct(systems), Time: newest.Started, Version: newest.Tool}
 }
 

@@ -85,6 +85,23 @@ func TestAStepIsToldWithWhatElseChanged(t *testing.T) {
 	}
 }
 
+func TestTheBuiltInServerKeepsItsOldLabelOnlyInJSON(t *testing.T) {
+	for mode, label := range map[string]string{"cluster": "the reference cluster", "standalone": "the reference server"} {
+		h := analyse(t, nightly(10, func(_ int, rec *results.Record) {
+			rec.Target.Product = "slotbench"
+			rec.Target.Mode = mode
+		}))
+		for _, format := range []string{"table", "markdown", "html"} {
+			if text := written(t, h, format); !strings.Contains(text, "the built-in server") || strings.Contains(text, "the reference") {
+				t.Errorf("%s has another name in %s mode:\n%s", format, mode, text)
+			}
+		}
+		if text := written(t, h, "json"); !strings.Contains(text, label) {
+			t.Errorf("JSON lacks %q:\n%s", label, text)
+		}
+	}
+}
+
 func TestZerosAndGapsAreNotCalledNoChange(t *testing.T) {
 	runs := nightly(20, func(night int, rec *results.Record) {
 		rec.Totals.Hits = 1000
