@@ -37,5 +37,5 @@ body:
   - type: textarea
     id: record
     attributes:
-      label: The record of the run
-      description: For loadgen, attach `run.json` from the run's folder. It has the settings and all measurements.
+      label: The results
+      description: For loadgen, attach the folder of the results as a zip file. Its records have the settings and all measurements.
