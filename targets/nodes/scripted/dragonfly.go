@@ -49,6 +49,8 @@ type Dragonfly struct {
 	StuckClient bool
 	// Refuses, if not nil, reports whether a node refuses a configuration.
 	Refuses func(node int, config string) bool
+	// Forbids lists the commands that the user's ACL does not allow.
+	Forbids []string
 
 	primaries int
 	members   []*member
@@ -121,7 +123,7 @@ func StartDragonfly(t testing.TB, primaries, replicas int) *Dragonfly {
 	for range primaries + replicas {
 		d.members = append(d.members, newMember())
 	}
-	d.Cluster = Start(t, primaries+replicas, d.answer)
+	d.Cluster = start(t, primaries+replicas, d.answer, d.refusal)
 	topology := slot.Even(slot.DefaultCount, d.Nodes[:primaries])
 	var shards []dflyShard
 	for i := range primaries {

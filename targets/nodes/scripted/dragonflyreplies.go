@@ -16,6 +16,25 @@ import (
 // keyCommands lists the supported commands whose first argument is a key.
 var keyCommands = []string{"GET", "SET", "DEL", "EXISTS", "TYPE", "STRLEN", "DUMP", "PTTL", "PEXPIRETIME"}
 
+// refusal returns the error with which a node refuses a command before it queues or runs it, or nil.
+// Like Dragonfly, it looks at the slot before the ACL.
+func (d *Dragonfly) refusal(node int, words []string) []byte {
+	if slices.Contains(keyCommands, words[0]) {
+		if refusal := d.refusalOfKey(node, words); refusal != nil {
+			return refusal
+		}
+	}
+	if slices.Contains(d.Forbids, words[0]) {
+		return ForbiddenByDragonfly()
+	}
+	return nil
+}
+
+// ForbiddenByDragonfly returns Dragonfly's error for a command, key or channel that the user's ACL does not allow.
+func ForbiddenByDragonfly() []byte {
+	return resp.AppendError(nil, "NOPERM default has no ACL permissions")
+}
+
 // answer returns a node's reply to a command, in the format recorded from a
 // real Dragonfly.
 func (d *Dragonfly) answer(node int, words []string) []byte {
@@ -49,20 +68,25 @@ func (d *Dragonfly) answer(node int, words []string) []byte {
 	return resp.AppendError(nil, "ERR unknown command `"+words[0]+"`")
 }
 
-// answerForKey runs a command on a key if the node serves the key's slot.
-// Otherwise it returns an error reply.
-func (d *Dragonfly) answerForKey(node int, words []string) []byte {
+// refusalOfKey returns an error reply if a command on a key is malformed, or the node does not serve the key's slot.
+func (d *Dragonfly) refusalOfKey(node int, words []string) []byte {
 	if len(words) < 2 || words[0] == "SET" && len(words) < 3 {
 		return resp.AppendError(nil, "ERR wrong number of arguments for '"+strings.ToLower(words[0])+"' command")
 	}
-	m, key := d.members[node], words[1]
-	s := slot.Of([]byte(key))
-	if m.shards == nil {
+	s := slot.Of([]byte(words[1]))
+	if d.members[node].shards == nil {
 		return resp.AppendError(nil, "ERR Cluster is not yet configured")
 	}
 	if at, moved := d.route(node, s); moved {
 		return resp.AppendError(nil, fmt.Sprintf("MOVED %d %s", s, d.Nodes[at].Addr()))
 	}
+	return nil
+}
+
+// answerForKey runs a command on a key.
+func (d *Dragonfly) answerForKey(node int, words []string) []byte {
+	m, key := d.members[node], words[1]
+	s := slot.Of([]byte(key))
 	value, held := m.keys[key]
 	switch words[0] {
 	case "SET":

@@ -28,6 +28,7 @@ type Cluster struct {
 
 	mu        sync.Mutex
 	answer    Answer
+	refusal   Answer           // if not nil, the nodes have Dragonfly's transactions; see transaction.reply
 	hangUp    string           // the command after whose reply a connection is closed
 	conns     map[net.Conn]int // node of each connection; nil: the nodes accept no more connections
 	listeners []net.Listener
@@ -37,7 +38,12 @@ type Cluster struct {
 // the test ends. The nodes have the ids "node-0", "node-1" …
 func Start(t testing.TB, nodes int, answer Answer) *Cluster {
 	t.Helper()
-	c := &Cluster{answer: answer, conns: map[net.Conn]int{}}
+	return start(t, nodes, answer, nil)
+}
+
+func start(t testing.TB, nodes int, answer, refusal Answer) *Cluster {
+	t.Helper()
+	c := &Cluster{answer: answer, refusal: refusal, conns: map[net.Conn]int{}}
 	for i := range nodes {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -142,6 +148,7 @@ func (c *Cluster) accept(listener net.Listener, node int) {
 func (c *Cluster) serve(conn net.Conn, node int) {
 	defer conn.Close()
 	commands := resp.Conn{Conn: conn} // a command has the form of an array reply
+	var multi transaction
 	for {
 		command, err := commands.Next()
 		if err != nil || command.Len < 1 {
@@ -156,13 +163,22 @@ func (c *Cluster) serve(conn net.Conn, node int) {
 			words[1] = strings.ToUpper(words[1])
 		}
 		c.mu.Lock()
-		reply := c.answer(node, words)
+		reply := c.reply(&multi, node, words)
 		last := words[0] == c.hangUp
 		c.mu.Unlock()
 		if _, err := conn.Write(reply); err != nil || last {
 			return
 		}
 	}
+}
+
+// reply returns a node's reply to a command on the connection that multi belongs to.
+func (c *Cluster) reply(multi *transaction, node int, words []string) []byte {
+	run := func(words []string) []byte { return c.answer(node, words) }
+	if c.refusal == nil {
+		return run(words)
+	}
+	return multi.reply(words, c.refusal(node, words), run)
 }
 
 // Unknown returns the error for an unknown command.
