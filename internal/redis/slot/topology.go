@@ -230,6 +230,16 @@ func (t *Topology) Slots(node int) int {
 	return owned
 }
 
+// RandomTag returns a hash tag, with its braces, that no key has. It leads to a node, if that has slots.
+func RandomTag(t *Topology, node int) string {
+	hasSlots := t.Slots(node) > 0
+	for {
+		if tag := rand.Text(); !hasSlots || t.Owner(t.Count().Of([]byte(tag))) == node {
+			return "{" + tag + "}"
+		}
+	}
+}
+
 // Clone returns a copy that shares nothing with t.
 func (t *Topology) Clone() *Topology {
 	return &Topology{Nodes: slices.Clone(t.Nodes), owners: slices.Clone(t.owners)}

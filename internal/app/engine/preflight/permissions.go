@@ -3,7 +3,6 @@ package preflight
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -16,7 +15,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/keyspace"
-	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/shell"
@@ -55,19 +53,16 @@ func (s *Statement) CheckPermissions(ctx context.Context) error {
 // of the run. If a permission is missing, it returns an app.UsageError with the
 // ACL rules to add.
 //
-// It queues the commands after MULTI, and then discards them. The server checks
-// the permissions when it queues a command. If the user may not use MULTI,
-// Permissions runs the commands on keys that nobody uses. The run's keys
-// begin with prefix. The removes argument says whether the run removes its keys
-// when it ends.
+// It changes no data: see prober. The run's keys begin with prefix. The removes
+// argument says whether the run removes its keys when it ends.
 func Permissions(ctx context.Context, access targets.Access, t *slot.Topology, prefix string, commands [][]any, removes bool) error {
-	byNode, err := fanout.Map(ctx, t.Nodes, readyTimeout, func(ctx context.Context, _ int, node slot.Node) (missing, error) {
+	byNode, err := fanout.Map(ctx, t.Nodes, readyTimeout, func(ctx context.Context, i int, node slot.Node) (missing, error) {
 		lacks := missing{prefix: prefix}
 		options := nodes.ClientOptions(access, node)
 		options.Retries = false // a retry would use a new connection without MULTI, and so run the command
 		options.Pinned = true
 		conn := redisclient.New(options)
-		err := lacks.ask(ctx, conn, commands, removes)
+		err := lacks.ask(ctx, newProber(conn, t, i), commands, removes)
 		_ = conn.Close() // a failure to close does not matter
 		if access.KeysOnly && errors.Is(err, io.EOF) {
 			names := lists.Map(commands, func(words []any) string { return fmt.Sprint(words[0]) })
@@ -106,62 +101,47 @@ type missing struct {
 }
 
 // ask checks the permissions on one node, and adds the missing ones.
-func (m *missing) ask(ctx context.Context, client redisclient.Client, commands [][]any, removes bool) error {
-	key := m.prefix + "permission"
-	commands = slices.Clone(commands)
-	for _, name := range readOnlyCommands { // these commands show whether the user may access the key, even if no other command is allowed
-		commands = append(commands, []any{name, key})
-	}
-	if slices.ContainsFunc(commands, func(words []any) bool { return words[0] == "EXEC" }) {
-		answer, err := do(ctx, client, []any{"EXEC"}) // without MULTI, EXEC fails, but the error shows whether it is permitted
+func (m *missing) ask(ctx context.Context, p *prober, commands [][]any, removes bool) error {
+	isExec := func(words []any) bool { return words[0] == "EXEC" }
+	if slices.ContainsFunc(commands, isExec) {
+		answer, err := p.do(ctx, "EXEC") // without MULTI, EXEC fails, but the error shows whether it is permitted
 		if err != nil {
 			return err
 		}
 		m.add([]any{"EXEC"}, answer)
-		commands = slices.DeleteFunc(commands, func(words []any) bool { return words[0] == "EXEC" })
+		commands = slices.DeleteFunc(slices.Clone(commands), isExec)
 	}
-	removers := len(commands)
-	commands = append(commands, []any{removal.Unlink, key}, []any{removal.Delete, key})
-	answers, queued, err := queue(ctx, client, commands)
-	if err == nil && !queued {
-		answers, err = sendWithUnusedKeys(ctx, client, commands, removers)
-	}
-	if err != nil || answers == nil {
+	key := m.prefix + "permission"
+	unlink, del, err := p.tryRemovers(ctx, key)
+	if err != nil {
 		return err
 	}
-	for i, command := range commands[:removers] {
-		if slices.Contains(readOnlyCommands, fmt.Sprint(command[0])) && lackOf(answers[i]) != lacksKey {
-			continue // the run does not need the command itself
+	// These show whether the user may access the keys, even if no command of the run is allowed.
+	reads := lists.Map(readOnlyCommands, func(name string) []any { return []any{name, key} })
+	answers, err := p.try(ctx, slices.Concat(commands, reads))
+	if err != nil {
+		return err
+	}
+	for i, command := range commands {
+		if lackOf(answers[i]).mayBeName() && !admin.IsRunPrefix(m.prefix) {
+			if answers[i], err = p.confirm(ctx, command, answers[i]); err != nil {
+				return err
+			}
 		}
 		m.add(command, answers[i])
 	}
+	for _, answer := range answers[len(commands):] {
+		m.keys = m.keys || lackOf(answer) == lacksKey // the run does not need the command itself
+	}
 	// The run needs only one of the two commands UNLINK and DEL.
-	if unlink, del := answers[removers], answers[removers+1]; removes && lackOf(unlink) != lacksNothing && lackOf(del) != lacksNothing {
-		m.add(commands[removers+1], del)
+	if removes && lackOf(unlink) != lacksNothing && lackOf(del) != lacksNothing {
+		m.add([]any{removal.Delete}, del)
 	}
 	return nil
 }
 
 // readOnlyCommands lists commands that change nothing.
 var readOnlyCommands = []string{"EXISTS", "TYPE"}
-
-// queue queues commands after MULTI, and then discards them. answers holds the
-// server's error for each command. queued is false if the user may not use
-// MULTI.
-func queue(ctx context.Context, client redisclient.Client, commands [][]any) (answers []error, queued bool, err error) {
-	if refused, err := do(ctx, client, []any{"MULTI"}); refused != nil || err != nil {
-		return nil, false, err
-	}
-	var batch redisclient.Batch
-	for _, command := range commands {
-		batch.Add(command...)
-	}
-	batch.Add("DISCARD") // if DISCARD is not allowed, closing the connection discards them
-	if err := client.Send(ctx, batch); err != nil {
-		return nil, false, err
-	}
-	return lists.Map(batch[:len(commands)], (*redisclient.Reply).Err), true, nil
-}
 
 // lack is the kind of permission that an error reports as missing.
 type lack uint8
@@ -173,6 +153,9 @@ const (
 	lacksChannel
 	lacksEither // a command or a key; the error does not say which
 )
+
+// mayBeName reports whether the name of a key or channel may be what was refused.
+func (l lack) mayBeName() bool { return l != lacksNothing && l != lacksCommand }
 
 // lackOf returns the kind of permission that an error reports as missing. It
 // searches for whole phrases, because the individual words may occur in a user
@@ -247,74 +230,4 @@ func (m *missing) refusal(access targets.Access, nodes []string) error {
 	return app.Usagef("node %s: user %s may not do what the run needs; nothing was written. As an administrator: "+
 		"redis-cli %s ACL SETUSER %s %s%s",
 		where, user, endpoint.CLIAddress(slot.NodeAt(nodes[0])), user, strings.Join(rules, " "), others)
-}
-
-// sendWithUnusedKeys finds out which commands a user may send, by sending them.
-// Each command gets new keys, which sendWithUnusedKeys removes at once. If the
-// user may not remove keys, sendWithUnusedKeys sends nothing. removers is the
-// index of the first command that removes a key; all later ones do too.
-func sendWithUnusedKeys(ctx context.Context, client redisclient.Client, commands [][]any, removers int) (answers []error, err error) {
-	mark := ":permission:" + rand.Text()
-	tried := make([][]any, len(commands))
-	var keys []any
-	for i, command := range commands {
-		tried[i] = marked(command, mark, func(key string) { keys = append(keys, key) })
-	}
-	answers = make([]error, len(commands))
-	remover := ""
-	for i := removers; i < len(commands); i++ {
-		if answers[i], err = do(ctx, client, tried[i]); err != nil {
-			return nil, err
-		}
-		if lackOf(answers[i]) == lacksNothing {
-			remover = fmt.Sprint(tried[i][0])
-		}
-	}
-	if remover == "" {
-		return answers, nil
-	}
-	defer func() {
-		for _, key := range keys { // one at a time, because the keys are in different slots
-			_, gone := do(context.WithoutCancel(ctx), client, []any{remover, key})
-			err = errors.Join(err, gone)
-		}
-	}()
-	for i, command := range tried[:removers] {
-		if strings.HasSuffix(fmt.Sprint(command[0]), "SUBSCRIBE") {
-			continue // after this command, the connection would accept no others
-		}
-		if answers[i], err = do(ctx, client, command); err != nil {
-			return answers, err
-		}
-	}
-	return answers, nil
-}
-
-// do sends a command. It returns the server's error reply as answered, and any
-// other error as err.
-func do(ctx context.Context, client redisclient.Client, command []any) (answered, err error) {
-	err = client.Do(ctx, command...).Err()
-	if nodes.IsErrorReply(err) {
-		return err, nil
-	}
-	return nil, err
-}
-
-// marked returns a command in which mark is appended to each key and channel.
-// It calls key with each new name.
-func marked(command []any, mark string, key func(string)) []any {
-	words := lists.Map(command, func(word any) []byte { return fmt.Append(nil, word) })
-	changed := slices.Clone(command)
-	if known := keyspec.Find(words); known != nil {
-		keys, _ := known.Keys(nil, words)
-		for _, k := range keys {
-			name := string(words[k.Arg]) + mark
-			changed[k.Arg] = name
-			key(name)
-		}
-	}
-	if keyspec.Of(strings.ToUpper(string(words[0]))).Is(keyspec.Publishes) {
-		changed[1] = string(words[1]) + mark
-	}
-	return changed
 }
