@@ -18,11 +18,16 @@ import (
 // a temporary key in the same slot, which then replaces the real key in one
 // step:
 //
+//	UNLINK temp                                  an earlier run may have left it
 //	MULTI · RPUSH temp … · PEXPIRE temp · EXEC   for every piece
 //	LLEN temp                                    checks that none was lost
 //	MULTI · PERSIST temp · RENAME temp key · EXEC
 //
 // If the copy is killed, the temporary key expires.
+//
+// Dragonfly carries out whatever follows a refused command in a transaction, and every server does
+// so after a refused MULTI. For a piece that is harmless, since the first UNLINK has shown that the
+// temporary key can be removed. The last transaction touches the real key, so it is sent stepwise.
 const (
 	pieceBytes = 256 << 10
 	pieceTexts = 4000
@@ -70,7 +75,6 @@ type pieces struct {
 	texts     []byte // strings of the current piece, concatenated: elements, fields and values, or members and scores
 	ends      []int  // end offset of each string in p.texts
 	expiring  []expiry
-	begun     bool
 	length    int64 // length written so far, as the server counts it
 	mayExpire int64 // number of fields with an expiry time; some may expire before the whole hash is written
 	refusal   string
@@ -106,6 +110,9 @@ var (
 func (w *writer) inPieces(i *item, act action) (refusal string, err error) {
 	for range pieceTries {
 		p := &pieces{redirecting: w.redirecting, kind: kindOf(i), temp: temporaryKey(i.key)}
+		if p.number(wordUnlink, p.temp); p.err != nil || p.refusal != "" {
+			return p.refusal, p.err
+		}
 		if err := rdb.WalkDump(p, i.payload); err != nil {
 			return "", fmt.Errorf("%w: %w", errNoPieces, err)
 		}
@@ -180,10 +187,6 @@ func (p *pieces) write() error {
 		commands = append(commands, [][]byte{[]byte("HPEXPIREAT"), p.temp, at, []byte("FIELDS"), []byte("1"), words[2+e.text]})
 	}
 	p.mayExpire += int64(len(p.expiring))
-	if !p.begun { // first delete a temporary key that an earlier run may have left
-		commands = append([][][]byte{{wordUnlink, p.temp}}, commands...)
-		p.begun = true
-	}
 	switch p.kind {
 	case rdb.String:
 		p.length += int64(len(p.texts))
@@ -192,7 +195,7 @@ func (p *pieces) write() error {
 	default:
 		p.length += int64(len(p.ends))
 	}
-	replies, err := p.transaction(commands...)
+	replies, err := p.transaction(inOneWrite, commands)
 	for _, reply := range replies {
 		if reply.IsError() && p.refusal == "" {
 			p.refusal = string(reply.Text)
@@ -217,7 +220,7 @@ func (p *pieces) moveToKey(i *item, act action) bool {
 	if act != create {
 		commands = [][][]byte{expire, {wordUnlink, i.key}, {[]byte("RENAME"), p.temp, i.key}}
 	}
-	replies, err := p.transaction(commands...)
+	replies, err := p.transaction(stepwise, commands)
 	p.err = err
 	if err != nil || p.refusal != "" {
 		return false
@@ -251,34 +254,9 @@ func (p *pieces) number(command, key []byte) int64 {
 }
 
 // transaction runs commands in a transaction. If the target refuses one of
-// them, it runs none, and p.refusal is set. The replies are valid until the
-// next call.
-func (p *pieces) transaction(commands ...[][]byte) (replies []resp.Reply, err error) {
-	reply, err := p.redirecting.run(p.temp, string(commands[0][0]), func(l *link) (resp.Reply, error) {
-		l.out = resp.AppendCommand(l.out, "MULTI")
-		for _, words := range commands {
-			l.queue(words...)
-		}
-		l.out = resp.AppendCommand(l.out, "EXEC")
-		if err := l.send(); err != nil {
-			return resp.Reply{}, err
-		}
-		refusal := ""
-		for range len(commands) + 1 {
-			reply, err := l.next()
-			if err != nil {
-				return reply, err
-			}
-			if reply.IsError() && refusal == "" {
-				refusal = string(reply.Text)
-			}
-		}
-		reply, err := l.next()
-		if err == nil && refusal != "" {
-			reply = resp.Reply{Kind: resp.Error, Text: []byte(refusal)}
-		}
-		return reply, err
-	}, false)
+// them, p.refusal is set. The replies are valid until the next call.
+func (p *pieces) transaction(send func(commands [][][]byte) exchange, commands [][][]byte) (replies []resp.Reply, err error) {
+	reply, err := p.redirecting.run(p.temp, string(commands[0][0]), send(commands), false)
 	if err != nil {
 		return nil, err
 	}
