@@ -33,12 +33,20 @@ func (s System) Descendants(pid int) (pids []int) {
 	return pids
 }
 
+// Processes returns the ids of all processes.
+func (s System) Processes() (pids []int) {
+	all, _ := process.PidsWithContext(s.rooted())
+	for _, pid := range all {
+		pids = append(pids, int(pid))
+	}
+	return pids
+}
+
 // searchChildren asks every process for its parent.
 func (s System) searchChildren(pid int) (pids []int) {
-	all, _ := process.PidsWithContext(s.rooted())
-	for _, other := range all {
-		if parent, err := (&process.Process{Pid: other}).PpidWithContext(s.rooted()); err == nil && int(parent) == pid {
-			pids = append(pids, int(other))
+	for _, other := range s.Processes() {
+		if parent, err := (&process.Process{Pid: int32(other)}).PpidWithContext(s.rooted()); err == nil && int(parent) == pid {
+			pids = append(pids, other)
 		}
 	}
 	return pids

@@ -33,7 +33,7 @@ const (
 
 // Process is a command that has been started. The caller must end with Kill or Release.
 type Process struct {
-	group    *group
+	session  *session
 	ended    chan struct{}
 	err      error // set before ended is closed
 	flooding chan struct{}
@@ -50,11 +50,11 @@ func Start(c Command) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	cmd, group, err := startGroup(c.Script, append(os.Environ(), c.Variables...), log)
+	cmd, session, err := startSession(c.Script, append(os.Environ(), c.Variables...), log)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start a shell: %w", err), log.Close())
 	}
-	p := &Process{group: group, ended: make(chan struct{}), flooding: make(chan struct{})}
+	p := &Process{session: session, ended: make(chan struct{}), flooding: make(chan struct{})}
 	go func() {
 		p.err = explained(cmd.Wait())
 		close(p.ended)
@@ -106,7 +106,7 @@ func (p *Process) Flooding() <-chan struct{} { return p.flooding }
 // Interrupt sends SIGINT to the command and its children, and kills what is left of them when the
 // shell has ended, or has had its time to do so.
 func (p *Process) Interrupt() {
-	p.group.interrupt()
+	p.session.interrupt()
 	select {
 	case <-p.ended:
 	case <-time.After(grace):
@@ -117,10 +117,10 @@ func (p *Process) Interrupt() {
 // Kill kills the command and its children, unless they have been released.
 func (p *Process) Kill() {
 	p.leaving.Do(func() {
-		p.group.kill()
+		p.session.kill()
 		<-p.ended
 	})
 }
 
 // Release lets the children of a command that has ended outlive this process.
-func (p *Process) Release() { p.leaving.Do(p.group.release) }
+func (p *Process) Release() { p.leaving.Do(p.session.release) }

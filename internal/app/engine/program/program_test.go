@@ -52,8 +52,9 @@ func TestStatusAndOutput(t *testing.T) {
 	}
 }
 
-// withChild starts a script whose child in the background copies one pipe to another, until either ends.
-func withChild(t *testing.T, rest string) (p *Process, toChild, fromChild *os.File) {
+// withChild starts a script whose child copies one pipe to another, until either ends.
+// The command for that is in $CHILD.
+func withChild(t *testing.T, script string) (p *Process, toChild, fromChild *os.File) {
 	t.Helper()
 	dir := t.TempDir()
 	in, out := filepath.Join(dir, "in"), filepath.Join(dir, "out")
@@ -62,7 +63,7 @@ func withChild(t *testing.T, rest string) (p *Process, toChild, fromChild *os.Fi
 			t.Fatal(err)
 		}
 	}
-	p, _ = started(t, `cat <"$IN" >"$OUT" & `+rest, "IN="+in, "OUT="+out)
+	p, _ = started(t, script, `CHILD=cat <"$IN" >"$OUT"`, "IN="+in, "OUT="+out)
 	toChild, err := os.OpenFile(in, os.O_WRONLY, 0)
 	if err == nil {
 		fromChild, err = os.Open(out)
@@ -81,21 +82,43 @@ func TestChildrenEndWithTheCommand(t *testing.T) {
 	for name, end := range map[string]func(*Process){
 		"interrupted":    (*Process).Interrupt,
 		"killed":         (*Process).Kill,
-		"we were killed": func(p *Process) { _ = p.group.watchdog.Close() }, // as the kernel does then
+		"we were killed": func(p *Process) { _ = p.session.watchdog.Close() }, // as the kernel does then
 	} {
-		p, _, fromChild := withChild(t, "wait")
-		end(p)
-		if _, err := io.ReadAll(fromChild); err != nil { // it returns when the child has ended
-			t.Errorf("%s: %v", name, err)
-		}
-		if <-p.Ended(); p.Err() == nil {
-			t.Errorf("%s: the command counts as finished", name)
+		for _, script := range []string{
+			`sh -c "$CHILD" & wait`,
+			`bash -c 'set -m; sh -c "$CHILD" & wait'; true`, // in a process group of its own, as under timeout(1)
+		} {
+			p, _, fromChild := withChild(t, script)
+			end(p)
+			if _, err := io.ReadAll(fromChild); err != nil { // it returns when the child has ended
+				t.Errorf("%s, %s: %v", name, script, err)
+			}
+			if <-p.Ended(); p.Err() == nil {
+				t.Errorf("%s, %s: the command counts as finished", name, script)
+			}
 		}
 	}
 }
 
+func TestCheckRunsNothing(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for script, valid := range map[string]bool{
+		"touch ran":                   true,
+		"touch ran\ncat <<E\ntext\nE": true,
+		"touch ran; echo 's3cret":     false,
+		"touch ran\nif true":          false,
+	} {
+		if err := Check(script); (err == nil) != valid || (err != nil && strings.Contains(err.Error(), "s3cret")) {
+			t.Errorf("%q: %v", script, err)
+		}
+	}
+	if _, err := os.Stat("ran"); err == nil {
+		t.Error("the check has run a command")
+	}
+}
+
 func TestReleasedChildRunsOn(t *testing.T) {
-	p, toChild, fromChild := withChild(t, "true")
+	p, toChild, fromChild := withChild(t, `sh -c "$CHILD" &`)
 	<-p.Ended()
 	p.Release()
 	p.Kill()

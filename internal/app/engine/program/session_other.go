@@ -13,12 +13,12 @@ var errUnsupported = errors.New("running a program needs Linux or macOS")
 // Check returns an error, since commands cannot be run on this system.
 func Check(string) error { return errUnsupported }
 
-type group struct{}
+type session struct{}
 
-func startGroup(string, []string, *os.File) (*exec.Cmd, *group, error) {
+func startSession(string, []string, *os.File) (*exec.Cmd, *session, error) {
 	return nil, nil, errUnsupported
 }
 
-func (*group) interrupt() {}
-func (*group) kill()      {}
-func (*group) release()   {}
+func (*session) interrupt() {}
+func (*session) kill()      {}
+func (*session) release()   {}
