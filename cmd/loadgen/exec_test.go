@@ -66,6 +66,25 @@ func TestSecretOfAProgramStaysInItsLog(t *testing.T) {
 	}
 }
 
+func TestMistypedProgramIsNotQuoted(t *testing.T) {
+	const command = "./drill -a s3cret"
+	for want, args := range map[string][]string{
+		"value 2 is not a valid event":     {"sweep", "--vary", "event=exec ./drill --nodes a,b -a s3cret"},
+		"value 3 is not a valid event":     {"sweep", "--vary", "event=exec ./drill a,add-node,s3cret"},
+		"--vary events=exec …: want two":   {"sweep", "--vary", "events=exec " + command},
+		`"kill node=1, exec …": "exec" is`: {"run", "--event", "kill node=1, exec " + command},
+		`or argument "exec …" for`:         {"run", "exec " + command},
+		`"…" is not a flag`:                {"versus", "reference --event exec PASS=s3cret ./drill", "reference"},
+		"unknown flag --evnt":              {"versus", `reference --evnt "exec redis-cli -u redis://:s3cret@127.0.0.1 --eval 's3cret, too'"`, "reference"},
+	} {
+		var stdout, stderr strings.Builder
+		code := execute(append(args, "--dry-run"), &stdout, &stderr)
+		if said := stderr.String(); code != exitUsage || strings.Contains(said, "s3cret") || !strings.Contains(said, want) {
+			t.Errorf("%q exits with %d, and says %s", args, code, said)
+		}
+	}
+}
+
 // TestStepsAfterAResharding lets redis-cli fill an added node, which the plan cannot foresee, and later
 // move slots that the run has moved itself.
 func TestStepsAfterAResharding(t *testing.T) {

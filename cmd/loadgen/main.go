@@ -104,7 +104,7 @@ func (p *program) execute(ctx context.Context, args []string) int {
 		return exitOK
 	}
 	if rest := unreported(err); rest != nil {
-		fmt.Fprintln(p.stderr, "loadgen:", endpoint.RemoveSecrets(errtext.Of(rest), args))
+		fmt.Fprintln(p.stderr, "loadgen:", endpoint.RemoveSecrets(run.WithoutCommands(errtext.Of(rest), args), args))
 	}
 	if failure, ok := errors.AsType[gate.Failure](err); ok {
 		return failure.ExitCode

@@ -99,8 +99,16 @@ func (p Programs) takeVaried(setting string) (string, error) {
 	}
 	events := slices.Concat(lines...)
 	hidden := make([]string, len(events))
+	afterProgram := false
 	for i, event := range events {
-		if hidden[i], err = p.takeEvent(strings.TrimSpace(event)); err != nil {
+		event = strings.TrimSpace(event)
+		parsed, invalid := timeline.Parse(event)
+		if afterProgram && invalid != nil && event != "" && parsed.Kind != timeline.Exec { // perhaps the rest of a command
+			return variedEvent, app.Usagef("--vary event=…: value %d is not a valid event. If a comma belongs to a command, "+
+				`put that event in double quotes, as in --vary 'event="exec ./drill a,b",add-node'`, i+1)
+		}
+		afterProgram = afterProgram || parsed.Kind == timeline.Exec
+		if hidden[i], err = p.takeEvent(event); err != nil {
 			return variedEvent, err
 		}
 	}

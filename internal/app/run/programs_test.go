@@ -71,3 +71,20 @@ func FuzzHidePrograms(f *testing.F) {
 		}
 	})
 }
+
+func FuzzWithoutCommands(f *testing.F) {
+	f.Add("-a")
+	f.Add(`--eval "it's" \ `)
+	f.Fuzz(func(t *testing.T, arguments string) {
+		const secret = "s3cret"
+		if strings.Contains(arguments, secret) || strings.ContainsFunc(arguments, func(r rune) bool { return r < ' ' || r > '~' }) {
+			return
+		}
+		argument := "exec tool " + arguments + " " + secret
+		for _, format := range []string{"--gate %q: want more", "--vary %s: want more"} {
+			if shown := WithoutCommands(fmt.Sprintf(format, argument), []string{argument}); strings.Contains(shown, secret) {
+				t.Errorf("%q becomes %q", argument, shown)
+			}
+		}
+	})
+}

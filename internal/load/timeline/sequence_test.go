@@ -76,6 +76,7 @@ func TestErrorsQuoteNoArguments(t *testing.T) {
 		"exec at=5s redis-cli -a s3cret",
 		"exec run='redis-cli -a s3cret",
 		"exec run=redis-cli -a s3cret",
+		"at=5s PASS=s3cret exec ./drill",
 		"exce redis-cli -a s3cret",
 		"at=5s 'exec' redis-cli -a s3cret",
 		"redis-cli -a s3cret ping",
