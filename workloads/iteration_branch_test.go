@@ -26,6 +26,10 @@ func TestFaultsOfWhenWaitAndSave(t *testing.T) {
 
 		`{when: hit, command: GET a}`:                              "no earlier step has outcomes",
 		get + `{when: hti, command: GET b}`:                        `iteration[1].when: is "hti"; want an outcome of an earlier step: hit or other`,
+		get + `{when: null, command: GET b}`:                       "iteration[1].when: is null or empty",
+		get + `{when: ~, wait: 1s}`:                                "outcomes: {miss: null}, and write when: miss",
+		get + `{when: , command: GET b}`:                           "is null or empty",
+		get + `{when: "", command: GET b}`:                         "is null or empty",
 		`{wait: 1s}, GET a`:                                        "can't be the first step",
 		get + `{wait: soon}`:                                       "want a time such as 1s",
 		get + `{wait: 1s, command: GET b}`:                         "is a step of its own",

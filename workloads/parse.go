@@ -56,6 +56,9 @@ func Parse(file string, data []byte) (*Spec, error) {
 	if fault := spellOutOutcomes(body); fault != nil {
 		return refuse(*fault)
 	}
+	if fault := checkBlankConditions(body); fault != nil {
+		return refuse(*fault)
+	}
 	if fault := spellOutPopularities(body); fault != nil {
 		return refuse(*fault)
 	}
