@@ -1,10 +1,19 @@
 package engine
 
 import (
+	"bytes"
+	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"slotbench/internal/app/engine/sinks"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
+	"slotbench/targets/redis"
+	"slotbench/workloads"
 )
 
 func TestOnlyTheLastWaitOfAConsumerIsLeftOut(t *testing.T) {
@@ -28,5 +37,89 @@ func TestOnlyTheLastWaitOfAConsumerIsLeftOut(t *testing.T) {
 	}
 	if idle.consumers[waiter].Next(new(request.Request)) {
 		t.Error("the consumer goes on")
+	}
+}
+
+// waitOf returns a blocking command that has ended after 5 s.
+func waitOf(line string, status request.Status) *request.Request {
+	return &request.Request{
+		Frame:   resp.AppendCommand(nil, strings.Fields(line)...),
+		Outcome: request.Outcome{Status: status, Written: 1, Done: int64(5 * time.Second)},
+	}
+}
+
+// drawingConsumer returns a sink for one consumer that draws among lines, and has had a job.
+func drawingConsumer(lines ...string) (*idleConsumers, *sinks.Counter) {
+	commands := &workloads.Commands{Send: lists.Map(lines, func(text string) workloads.Line { return workloads.Line{Command: text} })}
+	recorded := sinks.NewCounter(1)
+	idle := &idleConsumers{next: recorded, consumers: []*consumer{{draws: true}}, queues: drawnQueues(commands), empty: map[string]bool{}}
+	idle.sawWork.Store(true)
+	return idle, recorded
+}
+
+func TestTimeoutOfAConsumer(t *testing.T) {
+	for _, c := range []struct {
+		line            string
+		hasJobs         bool
+		ends, isAnError bool
+	}{
+		{line: "BRPOP jobs 1", isAnError: true},
+		{line: "BRPOP jobs 4.5", ends: true},
+		{line: "BRPOP jobs 0", ends: true},
+		{line: "BRPOP jobs 0", hasJobs: true, ends: true, isAnError: true},
+	} {
+		idle, recorded := drawingConsumer(c.line)
+		idle.Record(0, waitOf(c.line, request.TimedOut))
+		idle.recordHeld(func(blocking) bool { return c.hasJobs })
+		ended, _ := recorded.Sums()
+		unrecorded := idle.endMeasurement(new(request.Tally))
+		if ends := idle.consumers[0].isIdle.Load(); ends != c.ends || (ended == 1) != c.isAnError || ended+unrecorded != 1 {
+			t.Errorf("%+v: %d requests were recorded and %d were not; the consumer ends: %v", c, ended, unrecorded, ends)
+		}
+	}
+}
+
+func TestConsumerEndsWhenAllItsQueuesWereEmpty(t *testing.T) {
+	idle, _ := drawingConsumer("BRPOP high 1", "BLPOP high 2", "BRPOP high low 1")
+	for i, line := range []string{"BRPOP high 1", "BLPOP high 2", "BRPOP high low 1"} {
+		idle.Record(0, waitOf(line, request.Miss))
+		if ends := idle.consumers[0].isIdle.Load(); ends != (i == 2) {
+			t.Errorf("after %s, the consumer ends: %v", line, ends)
+		}
+	}
+}
+
+func TestWhetherAQueueHasJobs(t *testing.T) {
+	addr := peer.Start(t)
+	server := peer.Dial(t, addr)
+	for _, line := range []string{
+		"RPUSH list a", "ZADD sorted 1 a", "XADD stream 1-1 f v", "XGROUP CREATE stream done $", "XGROUP CREATE stream late 0",
+	} {
+		server.Do(strings.Fields(line)...)
+	}
+	nodes, err := redis.Connect(t.Context(), "redis://"+addr, redis.AttachOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nodes.Close()
+	for line, want := range map[string]string{
+		"BRPOP none list 0":                                "[false true]",
+		"BLMOVE none list LEFT LEFT 0":                     "[false]",
+		"BZPOPMIN sorted none 0":                           "[true false]",
+		"XREADGROUP GROUP done c BLOCK 0 STREAMS stream >": "[false]",
+		"XREADGROUP GROUP late c BLOCK 0 STREAMS stream >": "[true]",
+		"XREAD BLOCK 0 STREAMS stream $":                   "[false]",
+	} {
+		wait := blockingIn([][][]byte{bytes.Fields([]byte(line))})
+		got := lists.Map(wait.keys, func(key string) bool {
+			hasJobs, err := wait.hasJobs(key, func(args ...string) (string, error) { return nodes.Command(t.Context(), 0, args...) })
+			if err != nil {
+				t.Errorf("%s: %v", line, err)
+			}
+			return hasJobs
+		})
+		if fmt.Sprint(got) != want {
+			t.Errorf("%s: its keys have jobs: %v, want %s", line, got, want)
+		}
 	}
 }
