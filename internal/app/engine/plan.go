@@ -231,6 +231,8 @@ type Plan struct {
 	Participant *interleave.Participant
 	// LibraryOptions are the options that the user gave to a client library.
 	LibraryOptions map[string]any
+	// LibraryPool is the most connections that these allow to one node; 0: they do not say.
+	LibraryPool int
 	// Pending holds the changes on the target that are not yet undone. The
 	// program must print them if it ends early.
 	Pending *rollback.Pending

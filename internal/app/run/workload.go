@@ -122,6 +122,7 @@ func (s *Setup) Compile() error {
 		s.Plan.Notices.Add(settingsIgnored.Newf("it runs without --server-arg %s, which only other products take", names).About(names))
 	}
 	s.Plan.PreloadAdvice = s.preloadAdvice()
+	s.Plan.LibraryPool = s.libraryPool()
 	s.Plan.Unprefixed = nil
 	if s.prefersNoPrefix() {
 		s.Plan.Unprefixed = func() (*workloads.Workload, error) { return s.compileUnder("") }

@@ -23,6 +23,18 @@ const maxSearchSockets = 1 << 15
 // Connections returns the most connections that the run may open to a node.
 func (s *Statement) Connections() int { return s.run.Connections }
 
+// SpareConnections returns how many connections the run may open to each node although its load
+// might not need them.
+func (s *Statement) SpareConnections() int {
+	most := int64(s.run.Connections)
+	for _, node := range s.run.Target.Before {
+		if node.MaxClients > 0 {
+			most = min(most, s.run.freeConnections(node)/connectionsMargin)
+		}
+	}
+	return int(most)
+}
+
 // RateConnections returns Run.RateConnections.
 func (s *Statement) RateConnections() int { return s.run.RateConnections }
 
@@ -44,7 +56,7 @@ func (r *Run) freeConnections(node targets.NodeStats) int64 {
 }
 
 // checkClients refuses a load that would leave an application no connection, and warns if that
-// depends on a client library. A search for the peak lowers its connections by itself.
+// depends on a pool of unknown size. A search for the peak lowers its connections by itself.
 func (s *Statement) checkClients() {
 	r := s.run
 	limited := lists.Where(r.Target.Before, func(node targets.NodeStats) bool { return node.MaxClients > 0 })
@@ -57,11 +69,11 @@ func (s *Statement) checkClients() {
 	if len(r.Events) > 0 && r.Target.IsCluster() {
 		besidesLoad += int64(eventConnections + min(len(r.Events), events.MaxProbedEvents))
 	}
-	needed := int64(r.Connections) + besidesLoad
+	needed := int64(min(r.Connections, cmp.Or(r.LibraryPool, r.Connections))) + besidesLoad
 	if needed < free {
 		return
 	}
-	if r.UsesLibrary && besidesLoad+1 < free { // a library opens at least one
+	if r.UsesLibrary && r.LibraryPool == 0 && besidesLoad+1 < free { // a library opens at least one
 		s.Warnings.Addf(clientsLimitNear, "%s accepts only %d more connections, so other clients are locked out if the library opens one "+
 			"for each of its %d concurrent calls: make sure that its pool is smaller, or raise maxclients", fullest.Addr, free, r.Connections)
 		return
@@ -69,6 +81,9 @@ func (s *Statement) checkClients() {
 	reason := fmt.Sprintf("it opens up to %d connections to %s, which accepts only %d more, so other clients would be locked out",
 		needed, fullest.Addr, free)
 	remedy := "lower --connections, or raise maxclients"
+	if r.LibraryPool > 0 {
+		remedy = "give the library a smaller pool, " + remedy
+	}
 	if besidesLoad >= free && r.receiverLinks() > 0 {
 		remedy = "give the workload fewer receivers, or raise maxclients"
 	}

@@ -68,6 +68,7 @@ func TestLinksAndLibrariesAtMaxClients(t *testing.T) {
 	for name, c := range map[string]struct {
 		maxClients      string // of which 20 are taken
 		library, event  bool
+		pool            int
 		refused, warned bool
 	}{
 		"none is left":                {maxClients: "72", refused: true},
@@ -78,6 +79,9 @@ func TestLinksAndLibrariesAtMaxClients(t *testing.T) {
 		"a library leaves one":        {maxClients: "73", library: true},
 		"a pool of one would fit":     {maxClients: "24", library: true, warned: true},
 		"not even a pool of one fits": {maxClients: "23", library: true, refused: true},
+		"a known pool leaves none":    {maxClients: "52", library: true, pool: 30, refused: true},
+		"a known pool leaves one":     {maxClients: "53", library: true, pool: 30},
+		"fewer calls than that pool":  {maxClients: "73", library: true, pool: 100},
 	} {
 		t.Run(name, func(t *testing.T) {
 			shared := situation{holds: usersKey}
@@ -85,6 +89,7 @@ func TestLinksAndLibrariesAtMaxClients(t *testing.T) {
 			run.AllowData = true
 			run.Connections = 50
 			run.UsesLibrary = c.library
+			run.LibraryPool = c.pool
 			if c.event {
 				run.Target.About.Mode = "cluster"
 				run.Events = []string{"at=1s failover node=0"}
