@@ -35,6 +35,15 @@ func TestExistingServerGetsTheWholeLineInEachRound(t *testing.T) {
 	}
 }
 
+func TestFCALLLoadsItsFunctionOnAnExistingServer(t *testing.T) {
+	inScratchFolder(t)
+	address := peer.Start(t)
+	expectOutput(t, "valkey-benchmark -u redis://"+address+" -c 2 -n 50 -t fcall -q", exitOK, "FCALL")
+	if stats := peer.Dial(t, address).Text("INFO", "commandstats"); !regexp.MustCompile(`cmdstat_fcall:calls=50,.*failed_calls=0`).MatchString(stats) {
+		t.Errorf("want 50 calls, of which none has failed:\n%s", stats)
+	}
+}
+
 func TestDryRunSaysThatAllRoundsMayNotFit(t *testing.T) {
 	inScratchFolder(t)
 	small := peer.Start(t, "--maxmemory", "30mb")

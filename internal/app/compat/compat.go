@@ -170,6 +170,12 @@ func (r Run) Alone() *workloads.Spec {
 	return &spec
 }
 
+// HasOwnPreload reports whether the preload of a run's workload is one that the original sends too,
+// as it loads the function for FCALL. Otherwise Alone has added it. No test has both.
+func HasOwnPreload(spec *workloads.Spec) bool {
+	return slices.ContainsFunc(spec.Preload, func(stage workloads.Stage) bool { return stage.Once })
+}
+
 // stageOf returns the load of a workload as a stage of a preload.
 func stageOf(spec *workloads.Spec) workloads.Stage {
 	clients := int64(spec.Run.Connections)
