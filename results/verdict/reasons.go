@@ -34,6 +34,7 @@ const (
 	agentLost      = "agent_lost"
 	eventErrors    = "event_errors"
 	lostToEvent    = "lost_to_event"
+	drift          = "drift"
 )
 
 // The classes of reasons. One that is in none of them reports errors or lost data, and is never left out.
@@ -43,10 +44,10 @@ var (
 	// backlogs say that the system did not keep up.
 	backlogs = []string{fellBehind, "requests_unsent", "rate_not_offered", string(assess.QueueGrowing)}
 	// unsteadiness is what noise causes if it reaches most requests.
-	unsteadiness = []string{"drift", "latency_swing", "ended_in_stall"}
+	unsteadiness = []string{drift, "latency_swing", "ended_in_stall"}
 	// slowLoadgen holds the signs that loadgen lacked CPU time.
 	slowLoadgen = []string{"sent_late", "client_starved", "client_busy"}
-	// ofTheMeasurement holds all that only doubt the measurement. A verdict quotes one at most.
+	// ofTheMeasurement holds all that only doubt the measurement. A verdict quotes one at most, and a large drift.
 	ofTheMeasurement = slices.Concat(backlogs, unsteadiness, slowLoadgen, []string{
 		"machine_noisy", "agent_noisy", "connections_divided", "library_busy", "library_ceiling", "calibrated_floor", "calibrated_ceiling", coresShared,
 	})
@@ -54,7 +55,7 @@ var (
 	perhapsHarmless = []string{"sent_late", "latency_swing"}
 	// withAdvice holds the reasons whose text says what to do.
 	withAdvice = []string{
-		"requests_unsent", string(assess.QueueGrowing), "drift", "ended_in_stall", "sent_late", "client_starved", "machine_noisy",
+		"requests_unsent", string(assess.QueueGrowing), drift, "ended_in_stall", "sent_late", "client_starved", "machine_noisy",
 		"agent_noisy", "client_busy", "connections_divided", "library_busy", "library_ceiling", "calibrated_ceiling",
 		"no_ports", "requests_not_received",
 	}
@@ -74,12 +75,17 @@ func (v Verdict) mainReason(rec *results.Record, besideNoise bool) reason {
 		case i > 0 && slices.Contains(perhapsHarmless, r.code):
 		case i > 0 && rec.Verdict.Status == results.Errors && slices.Contains(ofTheMeasurement, r.code):
 		case isNoise && (!besideNoise || v.noise() != nil):
-		case besideNoise && slices.Contains(unsteadiness, r.code) && (v.noiseIsEverywhere() || v.hasStalled(rec)):
+		case besideNoise && slices.Contains(unsteadiness, r.code) && (v.noiseIsEverywhere() || v.hasStalled(rec)) && !isLargeDrift(rec, r):
 		default:
 			return r
 		}
 	}
 	return reason{}
+}
+
+// isLargeDrift reports whether a reason is a drift that the verdict must not leave to noise or stalls.
+func isLargeDrift(rec *results.Record, r reason) bool {
+	return r.code == drift && slices.Contains(assess.LargeDrifts(rec), r.text)
 }
 
 // isRepeatedByOutage reports whether a reason only counts the failed requests, whose cause another reason names.
@@ -123,10 +129,14 @@ func (v Verdict) linesOfTheRun() (lines []human.Line) {
 // Of those that end with the same commands, it returns the first.
 func (v Verdict) furtherReasons() (further []reason) {
 	rec, main := v.single, v.mainReason(v.single, true)
+	saysDrift := isLargeDrift(rec, main)
 	for _, r := range reasonsOf(rec) {
 		script := lineWithScript(r.text).Script
 		switch {
 		case rec.Verdict.Status == results.Valid && r.code != string(assess.LeftChanged):
+		case r != main && !saysDrift && rec.Verdict.Status != results.Errors && isLargeDrift(rec, r):
+			saysDrift = true
+			further = append(further, r)
 		case r == main, slices.Contains(remarks, r.code), slices.Contains(ofTheMeasurement, r.code), isRepeatedByOutage(rec, r):
 		case script != "" && slices.ContainsFunc(further, func(other reason) bool { return lineWithScript(other.text).Script == script }):
 		default:

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -165,6 +166,35 @@ func TestWhichStallsAreTheServers(t *testing.T) {
 		rec.Diagnosis = &results.Diagnosis{Causes: []results.LatencyCause{c.cause}}
 		if got := Of([]System{system("a", rec, nil)}).WithOwnStalls(rec).Diagnosis.Causes; (len(got) == 1) != c.stays {
 			t.Errorf("%s %s of %g ms at a noise of %g: want it to stay: %t", c.cause.Kind, c.cause.Command, c.millis, c.noise, c.stays)
+		}
+	}
+}
+
+func TestLargeDriftStaysBesideNoise(t *testing.T) {
+	for _, c := range []struct {
+		lastRequests int64 // of an interval; the first have 1,000
+		before       string
+		shown        bool
+	}{
+		{lastRequests: 510},
+		{lastRequests: 500, shown: true},
+		{lastRequests: 2000, shown: true},
+		{lastRequests: 250, before: "client_busy", shown: true},
+	} {
+		rec := &results.Record{}
+		for i := range 20 {
+			requests := int64(1000)
+			if i >= 10 {
+				requests = c.lastRequests
+			}
+			rec.Intervals = append(rec.Intervals, results.Interval{AtSeconds: float64(i), Seconds: 1, Requests: requests})
+		}
+		text := fmt.Sprintf("throughput drifted from 1000 to %d ops/s", c.lastRequests)
+		rec.Verdict = run(results.Unsteady, strings.Fields(c.before+" drift machine_noisy")...).Verdict
+		rec.Verdict.Reasons[slices.Index(rec.Verdict.Codes, drift)] = text + " over the run: warm up longer (--warmup) or look for other load on the machine"
+		said := textOf(Of([]System{system("a", disturbed(rec, 0.5), table(noise, 4))}).Section())
+		if strings.Contains(strings.ToLower(said), text) != c.shown || !strings.Contains(said, "The host") {
+			t.Errorf("%s, and the verdict is: %s", text, said)
 		}
 	}
 }
