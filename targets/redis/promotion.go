@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,11 +18,10 @@ import (
 
 // The limits of a promotion.
 const (
-	// orderLasts is the time after which an order has failed. Servers silently give up after 5 s.
-	orderLasts = 6 * time.Second
 	// maxHoldingOrders is the most orders without FORCE. Each that fails holds the writes of all clients.
 	maxHoldingOrders = 3
-	// promoteLimit is the time for a promotion, without its waits for the end of a back-off.
+	// promoteLimit is the time for a promotion, without its waits for the end of a back-off,
+	// and if its orders last as long as usual.
 	promoteLimit = time.Minute
 	// maxBackoffs is the most waits for the end of a back-off.
 	maxBackoffs = 2
@@ -43,7 +43,7 @@ type promotion struct {
 	pause   func(context.Context, time.Duration) error
 
 	deadline time.Time
-	ordered  time.Time // of the latest order; zero before the first
+	order    order     // the latest; zero before the first
 	holding  int       // number of orders without FORCE
 	backoffs int       // number of waits for the end of a back-off
 	waitsFor time.Time // the end of the latest of these
@@ -64,7 +64,8 @@ func (c *cluster) promote(ctx context.Context, h handover) error {
 func (c *cluster) PromotionLimit(ctx context.Context) time.Duration {
 	about, _ := c.Nodes.Describe(ctx) // an unknown server counts as a Redis
 	timeout := nodes.ParseNodeTimeout(about.Settings[timeoutOption])
-	return promoteLimit + maxBackoffs*(orderLasts+product.Named(about.Product).ElectionBackoff(about.Version, timeout))
+	backoff := product.Named(about.Product).ElectionBackoff(about.Version, timeout)
+	return promoteLimit + maxBackoffs*(usualOrderLasts+backoff) + maxHoldingOrders*(orderLasts(ctx, c.Nodes)-usualOrderLasts)
 }
 
 func (p *promotion) run(ctx context.Context) error {
@@ -93,36 +94,55 @@ func (p *promotion) advance(ctx context.Context) (rest time.Duration, _ error) {
 	if err != nil || serves {
 		return pollEvery, err
 	}
-	if p.now().Sub(p.ordered) <= orderLasts {
+	if !p.now().After(p.order.ends) {
 		return pollEvery, errNotYet
 	}
-	if p.ordered.IsZero() {
+	if p.order.ends.IsZero() {
 		if err := p.cluster.checkVoters(ctx, p.handover); err != nil {
 			return pollEvery, err
 		}
 	}
-	order, err := p.cluster.failoverOrder(ctx, p.replica, p.handover)
+	if p.order.ledToNoElection(ctx, p.replica) {
+		elections.note(p.to.ID, p.order.stoodBefore)
+	}
+	p.order.before = nil // only the first reading after its end can tell
+	command, err := p.cluster.failoverOrder(ctx, p.replica, p.handover)
 	if err != nil {
 		return pollEvery, err
 	}
-	forced := slices.Contains(order, "FORCE")
-	if !forced {
+	if !isForced(command) {
 		if err := p.checkReady(ctx); err != nil {
 			return unreadyPoll, err
 		}
 	}
-	if _, err := p.replica.Do(ctx, 0, order...); err != nil && !strings.Contains(err.Error(), "to a replica") {
-		return pollEvery, err
+	return pollEvery, cmp.Or(p.send(ctx, command), errNotYet)
+}
+
+func isForced(command []any) bool { return slices.Contains(command, "FORCE") }
+
+// send gives the replica an order.
+func (p *promotion) send(ctx context.Context, command []any) error {
+	next := order{stoodBefore: elections.of(p.to.ID)}
+	lasts := orderLasts(ctx, p.replica)
+	if !isForced(command) { // with FORCE, the replica stands without catching up
+		primary := p.cluster.Nodes.Beside(p.from)
+		defer primary.Close()
+		next.before = readStart(ctx, primary, p.replica)
 	}
-	p.ordered = p.now()
-	elections.note(p.to.ID, p.ordered.Add(orderLasts))
+	if _, err := p.replica.Do(ctx, 0, command...); err != nil && !strings.Contains(err.Error(), "to a replica") {
+		return err
+	}
+	next.ends = p.now().Add(lasts)
+	p.order = next
+	elections.note(p.to.ID, next.ends)
 	switch {
-	case !forced:
+	case !isForced(command):
 		p.holding++
+		p.deadline = p.deadline.Add(lasts - usualOrderLasts)
 	case p.onForce != nil:
 		p.onForce()
 	}
-	return pollEvery, errNotYet
+	return nil
 }
 
 // checkReady returns an error if an order without FORCE would hold the primary's writes in vain.
@@ -158,7 +178,7 @@ func (p *promotion) checkBackoff(ctx context.Context) error {
 	p.deadline = p.deadline.Add(wait)
 	if tell := p.cluster.tell.Load(); tell != nil {
 		text := product.BackoffText(p.to.Addr(), wait)
-		if !p.ordered.IsZero() {
+		if !p.order.ends.IsZero() {
 			text = "the failover has timed out; " + text
 		}
 		(*tell)(text)

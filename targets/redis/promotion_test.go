@@ -21,6 +21,9 @@ type candidate struct {
 	syncsAfter    time.Duration
 	losses        int // orders that lead to no takeover
 	primaryDown   bool
+	epochRises    bool          // with each order
+	orderLimit    time.Duration // the setting; 0: the server has none
+	winsAfter     time.Duration // its latest order
 
 	mu      sync.Mutex
 	id      string
@@ -38,14 +41,18 @@ func (c *candidate) answer(_ int, words []string) []byte {
 		return resp.AppendBulk(nil, c.info+"\nmaster_link_status:down")
 	case words[0] == "INFO":
 		return resp.AppendBulk(nil, c.info+"\nmaster_link_status:up")
+	case words[0] == "CONFIG" && words[2] == orderLimitSetting && c.orderLimit > 0:
+		return scripted.Fields(orderLimitSetting, fmt.Sprint(c.orderLimit.Milliseconds()))
 	case words[0] != "CLUSTER":
 		return scripted.Unknown(words)
+	case words[1] == "INFO" && c.epochRises:
+		return resp.AppendBulk(nil, fmt.Sprint("cluster_state:ok\ncluster_current_epoch:", len(c.orders)))
 	case words[1] == "INFO":
-		return resp.AppendBulk(nil, "cluster_state:ok\ncluster_control:"+c.control)
+		return resp.AppendBulk(nil, "cluster_state:ok\ncluster_current_epoch:1\ncluster_control:"+c.control)
 	case words[1] == "FAILOVER":
 		c.orders = append(c.orders, int(c.elapsed.Seconds()))
 		return []byte("+OK\r\n")
-	case len(c.orders) > c.losses:
+	case len(c.orders) > c.losses && c.elapsed >= time.Duration(c.orders[len(c.orders)-1])*time.Second+c.winsAfter:
 		return resp.AppendBulk(nil, c.id+" 127.0.0.1:3@4 myself,master - 0 0 2 connected 0-16383\n")
 	}
 	return resp.AppendBulk(nil, "node-0 127.0.0.1:1@2 master,fail? - 0 0 1 connected 0-16383\n"+
@@ -88,6 +95,8 @@ func TestNoOrderHoldsWritesInVain(t *testing.T) {
 		redis   = "redis_version:8.2.1"
 		valkey  = "valkey_version:8.1.0"
 		builtIn = "slotbench_version:1"
+		lags    = redis + "\nmaster_repl_offset:900\nslave_repl_offset:899"
+		inSync  = redis + "\nmaster_repl_offset:900\nslave_repl_offset:900"
 		lately  = 10 * time.Second
 	)
 	for i, test := range []struct {
@@ -101,12 +110,18 @@ func TestNoOrderHoldsWritesInVain(t *testing.T) {
 		{"stood long ago", &candidate{info: redis, stoodAgo: time.Minute}, []int{0}, nil},
 		{"restarted since", &candidate{info: redis + "\nuptime_in_seconds:3", stoodAgo: lately}, []int{20}, nil},
 		{"loses once", &candidate{info: redis, losses: 1}, []int{0, 66}, nil},
+		{"lags once", &candidate{info: lags, losses: 1}, []int{0, 7}, nil},
+		{"lags for good", &candidate{info: lags, losses: 99}, []int{0, 7, 14}, errNoTakeover},
+		{"lags, but has stood", &candidate{info: lags, losses: 1, epochRises: true}, []int{0, 66}, nil},
+		{"has caught up", &candidate{info: inSync, losses: 1}, []int{0, 66}, nil},
 		{"never wins", &candidate{info: redis, stoodAgo: lately, losses: 99}, []int{50, 116}, errNoTakeover},
 		{"still syncs", &candidate{info: redis, syncsAfter: 8 * time.Second}, []int{8}, nil},
 		{"never syncs", &candidate{info: redis, syncsAfter: time.Hour}, nil, context.DeadlineExceeded},
 		{"FORCE holds nothing", &candidate{info: redis, stoodAgo: lately, losses: 3, primaryDown: true}, []int{0, 7, 14, 21}, nil},
 		{"Valkey", &candidate{info: valkey, stoodAgo: lately, losses: 1}, []int{0, 7}, nil},
 		{"Valkey never wins", &candidate{info: valkey, losses: 99}, []int{0, 7, 14}, errNoTakeover},
+		{"Valkey with more time", &candidate{info: valkey, orderLimit: 90 * time.Second, winsAfter: 80 * time.Second}, []int{0}, nil},
+		{"the same, in vain", &candidate{info: valkey, orderLimit: 30 * time.Second, losses: 99}, []int{0, 32, 64}, errNoTakeover},
 		{"older Valkey", &candidate{info: "valkey_version:8.0.4", stoodAgo: lately}, []int{50}, nil},
 		{"built-in, gossip", &candidate{info: builtIn, stoodAgo: lately}, []int{20}, nil},
 		{"built-in, Raft", &candidate{info: builtIn, control: "raft", stoodAgo: lately}, []int{0}, nil},
