@@ -1,7 +1,9 @@
 package main
 
 import (
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -116,4 +118,35 @@ func TestPingsStartTheThreadsForARepeatedLine(t *testing.T) {
 func TestSecondWorkloadIsNamed(t *testing.T) {
 	t.Parallel()
 	expectOutput(t, "run reference -w mixed -w session --dry-run", exitOK, "only the last --workload runs, session")
+}
+
+func TestPresetThatHidesAFileIsNamed(t *testing.T) {
+	inScratchFolder(t)
+	if err := os.WriteFile("queue", []byte("name: mine\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	expectOutput(t, "run -w queue --dry-run", exitOK, `For your file, write \./queue`)
+	expectOutput(t, "workloads check queue", exitOK, `For your file, write \./queue`)
+}
+
+// TestLibraryConnectsBeforeACountedRun checks that the first request finds an open connection.
+func TestLibraryConnectsBeforeACountedRun(t *testing.T) {
+	addr := peer.Start(t, "--slowlog-log-slower-than", "0", "--slowlog-max-len", "10000")
+	path := workloadFile(t, "name: pops\nkeys: 1\ncommands:\n  send:\n    - {command: LPOP jobs}\n")
+	inScratchFolder(t)
+	expectOutput(t, "run redis://"+addr+" --files=false --driver go-redis -c 1 --rate 0 -n 20 -w "+path, exitOK, "")
+	opened := map[string]bool{} // the connections that have sent a PING
+	for _, entry := range slices.Backward(peer.Dial(t, addr).Value("SLOWLOG", "GET", "-1").Elems) {
+		command, client := strings.ToUpper(string(entry.Elems[3].Elems[0].Text)), string(entry.Elems[4].Text)
+		if command == "PING" {
+			opened[client] = true
+		}
+		if command == "LPOP" {
+			if !opened[client] {
+				t.Errorf("the first pop came from %s, which was not among the open connections %v", client, opened)
+			}
+			return
+		}
+	}
+	t.Error("the server has logged no pop")
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,11 +15,13 @@ import (
 	"slotbench/internal/app/experiment/migrate"
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/recording"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/targets/products"
+	"slotbench/workloads"
 )
 
 var errCapacityWithWaitTime = errors.New("--wait-time does not apply to capacity, which searches for a rate. " +
@@ -132,12 +135,25 @@ func (p *program) hintAtFile(cmd *cobra.Command, _ []string) {
 	}
 }
 
-// warnOfSeveralWorkloads says that only the last --workload counts, if there are different ones.
-func (p *program) warnOfSeveralWorkloads(given []results.Flag) {
+// warnOfWorkloads says that only the last --workload counts, if there are different ones, and if it hides a file.
+func (p *program) warnOfWorkloads(given []results.Flag) {
 	flags := lists.Where(given, func(f results.Flag) bool { return f.Name == "workload" })
 	names := slices.Compact(lists.Map(flags, func(f results.Flag) string { return f.Value }))
 	if len(names) > 1 {
 		p.progress.Note(human.Clean(fmt.Sprintf("warning: only the last --workload runs, %s. To compare several: loadgen sweep SYSTEM --vary %s",
 			names[len(names)-1], shell.Quote("workload="+strings.Join(names, ",")))))
+	}
+	if len(names) > 0 {
+		p.warnOfHiddenFile(names[len(names)-1])
+	}
+}
+
+// warnOfHiddenFile says that a name stands for a preset, if the working folder has a file or a recording of that name.
+func (p *program) warnOfHiddenFile(name string) {
+	if !slices.Contains(workloads.Names(), name) {
+		return
+	}
+	if info, err := os.Stat(name); err == nil && (!info.IsDir() || recording.Is(name)) {
+		p.progress.Note(fmt.Sprintf("warning: %s is the preset of that name. For your file, write ./%[1]s", name))
 	}
 }

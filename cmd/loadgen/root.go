@@ -72,7 +72,7 @@ midway, and stops the cluster. Several systems get a column each.
 			}
 			if !cmd.DisableFlagParsing { // otherwise it is the line of another program
 				common := givenFlags(cmd.Flags(), p.args, false)
-				p.warnOfSeveralWorkloads(common)
+				p.warnOfWorkloads(common)
 				p.runner.Flags = func(o run.Options) []results.Flag {
 					return slices.Concat(common, givenFlags(ownFlags(&o), o.SystemFlags, true))
 				}

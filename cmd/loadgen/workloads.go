@@ -67,6 +67,7 @@ run it.`,
 
 // showWorkload prints a workload file as it is, even if it is invalid.
 func showWorkload(p *program, nameOrFile string) error {
+	p.warnOfHiddenFile(nameOrFile)
 	_, text, err := workloads.Text(nameOrFile)
 	if err != nil {
 		return app.Usage(err)
@@ -78,6 +79,7 @@ func showWorkload(p *program, nameOrFile string) error {
 // checkWorkload reads a workload file, and prints a description of the
 // workload and how it compares with its source.
 func checkWorkload(p *program, nameOrFile string) error {
+	p.warnOfHiddenFile(nameOrFile)
 	spec, err := compat.Load(nameOrFile)
 	if err != nil {
 		return app.Usage(err)
