@@ -52,7 +52,7 @@ func waitOf(line string, status request.Status) *request.Request {
 func drawingConsumer(lines ...string) (*idleConsumers, *sinks.Counter) {
 	commands := &workloads.Commands{Send: lists.Map(lines, func(text string) workloads.Line { return workloads.Line{Command: text} })}
 	recorded := sinks.NewCounter(1)
-	idle := &idleConsumers{next: recorded, consumers: []*consumer{{draws: true}}, queues: drawnQueues(commands), empty: map[string]bool{}}
+	idle := &idleConsumers{next: recorded, consumers: []*consumer{{draws: true}}, queues: drawnQueues(commands), inLine: 1, empty: map[string]bool{}}
 	idle.sawWork.Store(true)
 	return idle, recorded
 }
@@ -60,17 +60,21 @@ func drawingConsumer(lines ...string) (*idleConsumers, *sinks.Counter) {
 func TestTimeoutOfAConsumer(t *testing.T) {
 	for _, c := range []struct {
 		line            string
+		inLine          int
 		hasJobs         bool
 		ends, isAnError bool
 	}{
 		{line: "BRPOP jobs 1", isAnError: true},
+		{line: "BRPOP jobs 1", inLine: 8, ends: true},
+		{line: "BRPOP jobs 1", inLine: 8, hasJobs: true, ends: true, isAnError: true},
 		{line: "BRPOP jobs 4.5", ends: true},
 		{line: "BRPOP jobs 0", ends: true},
 		{line: "BRPOP jobs 0", hasJobs: true, ends: true, isAnError: true},
 	} {
 		idle, recorded := drawingConsumer(c.line)
+		idle.inLine = max(1, c.inLine)
 		idle.Record(0, waitOf(c.line, request.TimedOut))
-		idle.recordHeld(func(blocking) bool { return c.hasJobs })
+		idle.recordAfterAll(func(blocking) bool { return c.hasJobs })
 		ended, _ := recorded.Sums()
 		unrecorded := idle.endMeasurement(new(request.Tally))
 		if ends := idle.consumers[0].isIdle.Load(); ends != c.ends || (ended == 1) != c.isAnError || ended+unrecorded != 1 {
@@ -85,6 +89,44 @@ func TestConsumerEndsWhenAllItsQueuesWereEmpty(t *testing.T) {
 		idle.Record(0, waitOf(line, request.Miss))
 		if ends := idle.consumers[0].isIdle.Load(); ends != (i == 2) {
 			t.Errorf("after %s, the consumer ends: %v", line, ends)
+		}
+	}
+}
+
+// inTurn is a source that repeats some lines.
+type inTurn struct {
+	lines []string
+	sent  int
+}
+
+func (s *inTurn) Next(r *request.Request) bool {
+	*r = *waitOf(s.lines[s.sent%len(s.lines)], request.OK)
+	s.sent++
+	return true
+}
+
+func TestAnEmptyQueueIsDrawnNoMore(t *testing.T) {
+	lines := []string{"BRPOP high 0", "BRPOP high 0", "BRPOP low 0"}
+	for _, status := range []request.Status{request.Miss, request.TimedOut} {
+		for jobs, wantRecorded := range map[int]int64{0: 0, 2: 3} { // the wait for high counts only if it held jobs up
+			idle, recorded := drawingConsumer(lines...)
+			c := idle.consumers[0]
+			c.source = &inTurn{lines: lines}
+			idle.Record(0, waitOf(lines[0], status))
+			var r request.Request
+			for i := 0; c.Next(&r); i++ {
+				if queue := blockingOf(&r).queue(); queue != "low" || i > jobs {
+					t.Fatalf("%v: request %d waits for %s", status, i, queue)
+				}
+				if i == jobs {
+					r.Status = status
+				}
+				idle.Record(0, &r)
+			}
+			idle.recordAfterAll(func(blocking) bool { return false })
+			if ended, failed := recorded.Sums(); ended != wantRecorded || failed != 0 {
+				t.Errorf("%v, %d jobs: %d requests were recorded, and %d have failed", status, jobs, ended, failed)
+			}
 		}
 	}
 }
@@ -121,5 +163,10 @@ func TestWhetherAQueueHasJobs(t *testing.T) {
 		if fmt.Sprint(got) != want {
 			t.Errorf("%s: its keys have jobs: %v, want %s", line, got, want)
 		}
+	}
+	server.Do("ACL", "SETUSER", "default", "-llen")
+	wait := blockingIn([][][]byte{bytes.Fields([]byte("BRPOP list 0"))})
+	if hasJobs, err := wait.hasJobs("list", func(args ...string) (string, error) { return nodes.Command(t.Context(), 0, args...) }); !hasJobs {
+		t.Errorf("without LLEN, the list has no jobs: %v", err)
 	}
 }

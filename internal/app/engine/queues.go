@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/request"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
@@ -46,14 +47,18 @@ func blockingIn(commands [][][]byte) blocking {
 	return blocking{}
 }
 
+func blockingOf(r *request.Request) blocking { return blockingIn(resp.SplitCommands(r.Frame)) }
+
 // queue returns a name that the commands share which wait on the same keys.
 func (b blocking) queue() string { return strings.Join(b.keys, " ") }
 
 // overdueMargin is how much later than its limit a healthy server may end a wait.
 const overdueMargin = time.Second
 
-func (b blocking) isOverdue(waited time.Duration) bool {
-	return b.limit > 0 && waited > b.limit+overdueMargin
+// isOverdue reports whether a healthy server would have ended a wait. The limit of a command begins
+// when those before it on its connection have returned, so each one in line may add its own.
+func (b blocking) isOverdue(waited time.Duration, inLine int) bool {
+	return b.limit > 0 && waited > time.Duration(inLine)*b.limit+overdueMargin
 }
 
 // drawnQueues returns the number of queues in the lines among which a client draws.
@@ -91,6 +96,9 @@ func (e *engine) wasHeld(ctx context.Context, b blocking) bool {
 func (b blocking) hasJobs(key string, ask func(args ...string) (string, error)) (bool, error) {
 	if b.kind != rdb.Stream {
 		length, err := ask(map[rdb.Kind]string{rdb.List: "LLEN", rdb.SortedSet: "ZCARD"}[b.kind], key)
+		if nodes.IsErrorReply(err) && strings.Contains(err.Error(), "NOPERM") { // an empty list or set does not exist
+			length, err = ask("EXISTS", key)
+		}
 		return err == nil && length != "0", err
 	}
 	at := slices.IndexFunc(b.args[:len(b.args)-1], func(arg []byte) bool { return bytes.EqualFold(arg, []byte("GROUP")) })
