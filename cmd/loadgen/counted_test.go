@@ -150,3 +150,11 @@ func TestLibraryConnectsBeforeACountedRun(t *testing.T) {
 	}
 	t.Error("the server has logged no pop")
 }
+
+func TestPoolOfThePreloadCounts(t *testing.T) {
+	addr := peer.Start(t, "--maxclients", "60")
+	peer.Dial(t, addr).Do("SET", "app:1", "x")
+	inScratchFolder(t)
+	line := "run redis://" + addr + " --allow-data --keys 100 --driver go-redis --driver-option PoolSize=50 -c 100 --rate 0"
+	expectOutput(t, line, exitUsage, "would be locked out")
+}

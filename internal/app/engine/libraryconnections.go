@@ -44,14 +44,13 @@ func (e *engine) fillPool(ctx context.Context) error {
 // harmlessSources returns sources of requests that change nothing, one for each server that the load
 // can reach. In a cluster they name a key that nobody has, since a library finds the node by that.
 func (e *engine) harmlessSources() (sources []request.Source) {
-	access := e.Cluster.Access()
-	if !e.target.IsCluster() && !access.KeysOnly {
+	if !e.target.IsCluster() && !e.Cluster.Access().KeysOnly {
 		return []request.Source{streamspec.Pings(0)}
 	}
 	for node := range e.target.Topology.Serving() {
 		key := e.Prefix + "connect:" + slot.RandomTag(e.target.Topology, node)
 		sources = append(sources, streamspec.OnAbsentKey("EXISTS", key))
-		if access.Reads != nil { // only a write is sure to go to the primary
+		if e.Reads != nil { // only a write is sure to go to the primary
 			sources = append(sources, streamspec.OnAbsentKey("PERSIST", key))
 		}
 	}

@@ -17,7 +17,7 @@ func (s *Setup) libraryPool() int {
 	options := s.Plan.LibraryOptions
 	switch s.Client.Driver {
 	case engine.DriverGoRedis:
-		pipelines := s.Plan.Pipeline > 1 || slices.Contains(s.Plan.Workload.Commands(), "EXEC")
+		pipelines := s.Plan.Pipeline > 1 || s.Plan.Workload.Preloaded() > 0 || slices.Contains(s.Plan.Workload.Commands(), "EXEC")
 		return goRedisPool(options, pipelines) * max(1, s.Agents.Count)
 	case "redis-py":
 		return max(0, numberOption(options, "maxconnections")) * s.Plan.Threads
@@ -25,7 +25,7 @@ func (s *Setup) libraryPool() int {
 	return 0
 }
 
-// goRedisPool is libraryPool for one go-redis. That has a second pool for pipelines and transactions.
+// goRedisPool is libraryPool for one go-redis. That has a second pool for pipelines, as of the preload, and transactions.
 func goRedisPool(options map[string]any, pipelines bool) int {
 	size, active := numberOption(options, "PoolSize"), numberOption(options, "MaxActiveConns")
 	size = min(cmp.Or(size, active), cmp.Or(active, size))

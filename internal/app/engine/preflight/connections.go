@@ -28,8 +28,11 @@ func (s *Statement) Connections() int { return s.run.Connections }
 func (s *Statement) SpareConnections() int {
 	most := int64(s.run.Connections)
 	for _, node := range s.run.Target.Before {
-		if node.MaxClients > 0 {
+		switch {
+		case node.MaxClients > 0:
 			most = min(most, s.run.freeConnections(node)/connectionsMargin)
+		case s.Shared: // they might lock an application out
+			return 0
 		}
 	}
 	return int(most)

@@ -81,6 +81,7 @@ func TestLinksAndLibrariesAtMaxClients(t *testing.T) {
 		"not even a pool of one fits": {maxClients: "23", library: true, refused: true},
 		"a known pool leaves none":    {maxClients: "52", library: true, pool: 30, refused: true},
 		"a known pool leaves one":     {maxClients: "53", library: true, pool: 30},
+		"the limit is unknown":        {library: true},
 		"fewer calls than that pool":  {maxClients: "73", library: true, pool: 100},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -107,6 +108,9 @@ func TestLinksAndLibrariesAtMaxClients(t *testing.T) {
 			}
 			if warnings := statement.ConnectionWarnings(); (len(warnings) > 0) != c.warned {
 				t.Errorf("the warnings are %q", warnings.Texts())
+			}
+			if spare := statement.SpareConnections(); c.maxClients == "" && spare > 0 {
+				t.Errorf("the run may open %d connections that it does not need", spare)
 			}
 		})
 	}
