@@ -13,6 +13,8 @@ import (
 var (
 	// execWord matches the word exec, and with its group what timeline.Hide leaves of a command.
 	execWord = regexp.MustCompile(`(?i)\bexec[\s:=]+([\w.+-]+ …#[0-9a-f]{4})?`)
+	// otherExec matches a flag whose value may begin with exec for other reasons: a driver's program, or the command EXEC.
+	otherExec = regexp.MustCompile(`--(driver|command|preload)[\s='"]+$`)
 	// nextWord matches the next word of a command, in whatever way it is quoted or divided.
 	nextWord = regexp.MustCompile(`^[\s,'"\\]*([^\s,'"\\]+)`)
 )
@@ -46,9 +48,10 @@ func WithoutCommands(message string, args []string) string {
 // wordsAfterExec returns the words that follow an exec whose command is not hidden.
 func wordsAfterExec(args []string) map[string]bool {
 	words := map[string]bool{}
-	for _, arg := range args {
+	for i, arg := range args {
 		for _, at := range execWord.FindAllStringSubmatchIndex(arg, -1) {
-			if isHidden := at[2] >= 0; isHidden {
+			before := strings.Join(args[:i], " ") + " " + arg[:at[0]]
+			if isHidden := at[2] >= 0; isHidden || otherExec.MatchString(before) {
 				continue
 			}
 			for rest := arg[at[1]:]; nextWord.MatchString(rest); {

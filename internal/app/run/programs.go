@@ -103,7 +103,7 @@ func (p Programs) takeVaried(setting string) (string, error) {
 	for i, event := range events {
 		event = strings.TrimSpace(event)
 		parsed, invalid := timeline.Parse(event)
-		if afterProgram && invalid != nil && event != "" && parsed.Kind != timeline.Exec { // perhaps the rest of a command
+		if afterProgram && invalid != nil && event != "" && parsed.Kind.Description().Title == "" { // perhaps the rest of a command
 			return variedEvent, app.Usagef("--vary event=…: value %d is not a valid event. If a comma belongs to a command, "+
 				`put that event in double quotes, as in --vary 'event="exec ./drill a,b",add-node'`, i+1)
 		}

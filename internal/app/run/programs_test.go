@@ -72,6 +72,21 @@ func FuzzHidePrograms(f *testing.F) {
 	})
 }
 
+func TestHarmlessErrorsStayWhole(t *testing.T) {
+	for message, args := range map[string][]string{
+		"driver exec:python3 mine.py: exit status 2": {"--driver", "exec:python3 mine.py"},
+		"driver exec:./mine: exit status 2":          {"local:redis --driver='exec:./mine'"},
+		"--command 'EXEC GET a': too many arguments": {"--command=EXEC GET a"},
+	} {
+		if shown := WithoutCommands(message, args); shown != message {
+			t.Errorf("%q becomes %q", message, shown)
+		}
+	}
+	if _, _, err := HidePrograms([]string{"--vary", "event=exec true,migrate slot=100"}); err != nil {
+		t.Errorf("the sweep cannot name the wrong option: %v", err)
+	}
+}
+
 func FuzzWithoutCommands(f *testing.F) {
 	f.Add("-a")
 	f.Add(`--eval "it's" \ `)
