@@ -118,20 +118,22 @@ func (m *missing) ask(ctx context.Context, p *prober, commands [][]any, removes 
 	}
 	// These show whether the user may access the keys, even if no command of the run is allowed.
 	reads := lists.Map(readOnlyCommands, func(name string) []any { return []any{name, key} })
-	answers, err := p.try(ctx, slices.Concat(commands, reads))
+	all := slices.Concat(commands, reads)
+	answers, err := p.try(ctx, all)
 	if err != nil {
 		return err
 	}
-	for i, command := range commands {
+	for i, command := range all {
 		if lackOf(answers[i]).mayBeName() && !admin.IsRunPrefix(m.prefix) {
 			if answers[i], err = p.confirm(ctx, command, answers[i]); err != nil {
 				return err
 			}
 		}
-		m.add(command, answers[i])
-	}
-	for _, answer := range answers[len(commands):] {
-		m.keys = m.keys || lackOf(answer) == lacksKey // the run does not need the command itself
+		if i < len(commands) {
+			m.add(command, answers[i])
+		} else { // the run does not need the command itself
+			m.keys = m.keys || lackOf(answers[i]) == lacksKey
+		}
 	}
 	// The run needs only one of the two commands UNLINK and DEL.
 	if removes && lackOf(unlink) != lacksNothing && lackOf(del) != lacksNothing {

@@ -120,6 +120,7 @@ func TestPermissionsForWholeNames(t *testing.T) {
 	for rules, want := range map[string]string{
 		"~jobs ~stock ~new +@all -exists -type":          "",
 		"~jobs ~stock ~new +@all -exists -type -discard": "",
+		"~jobs ~stock ~new ~permission +@all":            "",
 		"%R~* ~jobs ~stock ~new +@all":                   "",
 		"%R~* ~jobs ~new +@all":                          "'~*'",
 	} {
