@@ -4,6 +4,7 @@
 package keycopy
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -124,6 +125,16 @@ func (w *writer) setDragonflyType(i *item, act action) (refusal string, err erro
 		return refusal, err
 	}
 	return replyFormat + ": only Dragonfly restores its JSON values and filters", nil
+}
+
+// cannotRestore reports whether a value is a list that was read in pieces, and the target is Dragonfly.
+// That lacks the encoding of such a list, and its RESTORE would delete the old value before it fails.
+func (w *writer) cannotRestore(i *item) bool {
+	if rdb.Type(i.payload[0]) != rdb.TypeList {
+		return false
+	}
+	reply, _ := w.redirecting.ask(i.key, []byte("INFO"), []byte("server")) // the write that follows meets any error again
+	return bytes.Contains(reply.Text, []byte("dragonfly_version:"))
 }
 
 // lacksFunctions reports whether an error is Dragonfly's reply to FUNCTION LIST

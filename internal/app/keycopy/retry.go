@@ -123,6 +123,9 @@ func (w *writer) set(i *item, act action) (refusal string, err error) {
 	}
 	refusal, err = w.inPieces(i, act)
 	forbidden := strings.HasPrefix(refusal, "NOPERM") || strings.Contains(refusal, "unknown command")
+	if forbidden && w.cannotRestore(i) {
+		return replyFormat + ": Dragonfly takes so long a list only in pieces: " + refusal, nil
+	}
 	if inPieces && (errors.Is(err, errNoPieces) || forbidden) {
 		return w.whole(i, act)
 	}

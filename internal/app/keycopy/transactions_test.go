@@ -3,9 +3,11 @@ package keycopy
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/node/nodetest"
 	"slotbench/targets/nodes/scripted"
 )
@@ -46,5 +48,32 @@ func TestRefusedTransactionChangesNothing(t *testing.T) {
 				t.Errorf("the key has the value %q and the TTL %q", value, ttl)
 			}
 		})
+	}
+}
+
+// TestLongListIsNotRestoredIntoDragonfly lacks the right to write a list in pieces.
+func TestLongListIsNotRestoredIntoDragonfly(t *testing.T) {
+	source := start(t)
+	words := []string{"RPUSH", "big"}
+	for n := range 50 {
+		words = append(words, fmt.Sprintf("%0100000d", n))
+	}
+	source.Value(words...)
+	addr := nodetest.Start(t)
+	behind, asked := peer.Dial(t, addr), peer.Dial(t, addr)
+	behind.Text("SET", "big", "old")
+	front := scripted.StartDragonflyFront(t, addr, func(words []string) []byte {
+		switch {
+		case words[0] == "RPUSH":
+			return scripted.ForbiddenByDragonfly()
+		case slices.Equal(words, []string{"INFO", "server"}):
+			return resp.AppendBulk(nil, asked.Text(words...)+"dragonfly_version:df-v1.40.1\r\n")
+		}
+		return nil
+	})
+	target := &server{t: t, addr: front}
+	summary, _ := Copy(t.Context(), Running(source.nodes()), target.nodes(), Options{OnConflict: Replace})
+	if kind := behind.Text("TYPE", "big"); kind != "string" || !strings.Contains(fmt.Sprint(summary.Refused), "NOPERM") {
+		t.Errorf("the key is a %s, and the refusals are %v", kind, summary.Refused)
 	}
 }

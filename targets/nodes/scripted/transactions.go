@@ -20,12 +20,12 @@ func (x *transaction) reply(words []string, refusal []byte, run func(words []str
 	before := *x
 	switch {
 	case refusal != nil:
-		*x = transaction{aborted: before.queueing || before.aborted}
+		*x = transaction{aborted: before.queueing || before.aborted, queued: before.queued}
 		return refusal
 	case words[0] == "MULTI" && before.queueing:
 		return resp.AppendError(nil, "ERR MULTI calls can not be nested")
 	case words[0] == "MULTI":
-		*x = transaction{queueing: true}
+		*x = transaction{queueing: true, queued: before.queued} // those of an aborted one stay
 		return OK()
 	case words[0] == "EXEC" || words[0] == "DISCARD":
 		*x = transaction{}
