@@ -138,6 +138,9 @@ func (p *promotion) send(ctx context.Context, command []any) error {
 	switch {
 	case !isForced(command):
 		p.holding++
+		if tell := p.cluster.tell.Load(); tell != nil && p.holding > 1 {
+			(*tell)(fmt.Sprintf("the failover has timed out; attempt %d of %d holds the writes again", p.holding, maxHoldingOrders))
+		}
 		p.deadline = p.deadline.Add(lasts - usualOrderLasts)
 	case p.onForce != nil:
 		p.onForce()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -80,7 +81,12 @@ func (c *candidate) promote(t *testing.T) error {
 		c.elapsed += time.Second
 		return nil
 	}
+	var told []string
+	p.cluster.tell.Store(new(func(text string) { told = append(told, text) }))
 	err := p.run(t.Context())
+	if again := strings.Count(fmt.Sprint(told), "holds the writes again"); again != max(0, p.holding-1) {
+		t.Errorf("%d orders held writes, and the user was told %q", p.holding, told)
+	}
 	if err == nil && !elections.of(c.id).Equal(p.now()) {
 		t.Errorf("the election is noted for %v, want %v", elections.of(c.id), p.now())
 	}
