@@ -266,9 +266,12 @@ func (c *columns) fits(rest []byte) bool {
 		}
 		numbers := 0
 		for _, at := range []int{c.at[bytesColumn], c.at[opsColumn]} {
-			if at != absent && isQuantity(fields[at].text) {
+			if at == absent {
+				continue
+			}
+			if cell, _ := ungroup(fields[at].text); isQuantity(cell) {
 				numbers++
-			} else if at != absent && !isMissing(fields[at].text) {
+			} else if !isMissing(cell) {
 				return false
 			}
 		}

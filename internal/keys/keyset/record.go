@@ -74,7 +74,7 @@ func (w *worker) addRow(p *rowValues, sizes sizeFormat) (err error) {
 	}
 	e.HasBytes, e.HasOps = p[bytesColumn] != nil, p[opsColumn] != nil && !isMissing(p[opsColumn])
 	if e.HasOps {
-		if e.Ops, err = quantity(p[opsColumn]); err != nil {
+		if e.Ops, err = groupedQuantity(p[opsColumn]); err != nil {
 			return fmt.Errorf("ops %s: %w", snippet(p[opsColumn]), err)
 		}
 	}
@@ -154,7 +154,7 @@ func (w *worker) setValueFields(e *Key, p *rowValues) (err error) {
 		if p[encodingColumn] != nil {
 			e.Encoding = rdb.ParseEncoding(string(bytes.ToLower(bytes.TrimSpace(p[encodingColumn]))))
 		}
-		if e.Elements, err = quantity(p[elementsColumn]); err != nil {
+		if e.Elements, err = groupedQuantity(p[elementsColumn]); err != nil {
 			return fmt.Errorf("elements %s: %w", snippet(p[elementsColumn]), err)
 		}
 		if length, isNumber := wholeNumber(p[textBytesColumn]); isNumber {

@@ -3,6 +3,7 @@ package keyset
 import (
 	"bytes"
 	"errors"
+	"net/netip"
 	"regexp"
 	"strings"
 )
@@ -20,10 +21,41 @@ var (
 	// ambiguousNumber matches a number such as 1,024 or 1.024, which is a fraction
 	// in some countries and a thousand times as much in others.
 	ambiguousNumber = regexp.MustCompile(`^[1-9][0-9]{0,2}[.,][0-9]{3}$`)
+
+	// groupedNumber matches a number such as 1,250,300, with its first separator.
+	groupedNumber = regexp.MustCompile(`^[1-9][0-9]{0,2}(` + groupSeparator + `)[0-9]{3}(?:` + groupSeparator + `[0-9]{3})+$`)
 )
 
-// parse returns the bytes that a cell stands for. It refuses a number that may have a
-// thousands separator.
+// groupSeparator matches what separates thousands in some country.
+const groupSeparator = `[., '’\x{a0}\x{202f}]`
+
+// ungroup removes the thousands separator from a number that has it at least twice, and so cannot
+// be a fraction. It returns any other cell unchanged, an IP address too, with a nil separator.
+func ungroup(cell []byte) (digits, separator []byte) {
+	const shortest = len("1,000,000")
+	if len(cell) < shortest {
+		return cell, nil
+	}
+	m := groupedNumber.FindSubmatch(bytes.TrimSpace(cell))
+	if m == nil {
+		return cell, nil
+	}
+	digits = bytes.ReplaceAll(m[0], m[1], nil)
+	_, notAddress := netip.ParseAddr(string(m[0]))
+	if _, err := amount(digits); err != nil || notAddress == nil {
+		return cell, nil
+	}
+	return digits, m[1]
+}
+
+// groupedQuantity is quantity for a column that is known to hold numbers.
+func groupedQuantity(cell []byte) (uint64, error) {
+	digits, _ := ungroup(cell)
+	return quantity(digits)
+}
+
+// parse returns the bytes that a cell stands for. It refuses a number whose only separator
+// may be one of thousands.
 func (f sizeFormat) parse(cell []byte) (uint64, error) {
 	if n, ok := shortNumber(cell); ok && f.unit <= 1 {
 		return n, nil // a quick answer for nearly all cells
@@ -32,11 +64,15 @@ func (f sizeFormat) parse(cell []byte) (uint64, error) {
 	if unit > 1 && bytes.ContainsAny(number, f.grouping) && ambiguousNumber.Match(number) {
 		return 0, errors.New("could be a fraction or have a thousands separator: write sizes without thousands separators, and with at most two decimals")
 	}
+	// If 1,250 KB passes for a fraction in this input, 1,250,300 KB must show that something is wrong.
+	if digits, separator := ungroup(number); unit <= 1 || !bytes.ContainsAny(separator, ".,") || bytes.ContainsAny(separator, f.grouping) {
+		number = digits
+	}
 	return inBytes(number, unit)
 }
 
 // guessGrouping returns the characters that may separate thousands in a table's sizes.
-// The first size that can only be a fraction shows which character does not.
+// The first size that can only be a fraction, or cannot be one, decides.
 func (c *columns) guessGrouping(head []byte) string {
 	const manyWhole = 10 // a column with so many whole numbers and no clear fraction is probably rounded
 	whole := 0
@@ -46,7 +82,10 @@ func (c *columns) guessGrouping(head []byte) string {
 			continue
 		}
 		number, unit := cutUnit(p[bytesColumn], c.sizes.unit)
+		_, separator := ungroup(number)
 		switch {
+		case bytes.ContainsAny(separator, ".,"):
+			return string(separator)
 		case unit <= 1 || !decimalNumber.Match(number) || ambiguousNumber.Match(number):
 			continue
 		case bytes.ContainsRune(number, ','):

@@ -93,3 +93,24 @@ func FuzzSizes(f *testing.F) {
 		}
 	})
 }
+
+func TestTwoThousandsSeparators(t *testing.T) {
+	for table, want := range map[string]struct{ bytes, ops, badLines uint64 }{
+		"key,bytes\na,\"1,250,300\"\nb,7\n":                     {bytes: 1_250_307},
+		"key;bytes\na;1.250.300\nb;7\n":                         {bytes: 1_250_307},
+		"key;bytes\na;1\u00a0250\u00a0300\nb;1'000'000\n":       {bytes: 2_250_300},
+		"Big keys\nentry,bytes\na,\"1,250,300\"\nb,7\n":         {bytes: 1_250_307},
+		"a\t1,250,300\nb\t7\n":                                  {bytes: 1_250_307},
+		"key,bytes,ops\na,\"1,250,300 B\",\"2,000,000,001\"\n":  {bytes: 1_250_300, ops: 2_000_000_001},
+		"key\tsize (KB)\na\t1,000,000\nb\t1.5\n":                {bytes: 1_024_001_536},
+		"key\tsize (KB)\na\t1.000.000\nb\t1.500\n":              {bytes: 1_024_000_000, badLines: 1},
+		"key\tsize (KB)\na\t0.5\nb\t1.000.000\n":                {bytes: 512, badLines: 1},
+		"key\tbytes\na\t1,250.300\nb\t1,250\nc\t1,25,300\nd\t7": {bytes: 7, badLines: 3},
+		"key\tbytes\na\t192.168.100.200\nb\t7\n":                {bytes: 7, badLines: 1},
+	} {
+		s := readString(t, table, Options{})
+		if s.Bytes != want.bytes || s.Ops != want.ops || uint64(s.BadLines) != want.badLines {
+			t.Errorf("%q: got %d bytes, %d ops and the bad lines %v, want %+v", table, s.Bytes, s.Ops, s.Bad, want)
+		}
+	}
+}
