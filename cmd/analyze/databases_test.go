@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -233,5 +234,65 @@ func TestDiffComparesADumpThatWasRestoredIntoAnotherDatabase(t *testing.T) {
 	s.fillDB(4, "page:", 10, 10)
 	if code, stdout, stderr := analyze(t, "", "diff", dump, s.url+"/4"); code != exitFailed || !strings.Contains(stderr, "--db 4") {
 		t.Errorf("unrelated keys: exit %d: %s%s", code, stderr, stdout)
+	}
+}
+
+func TestDBSelectsTheRowsOfATable(t *testing.T) {
+	sources := startDatabases(t).everySource(t)
+	want := keysReport(t, "", sources["rdb"], "--db=3,9")
+	for _, name := range []string{"csv", "jsonl"} {
+		if got := keysReport(t, "", sources[name], "--db=3,9"); got.Keys != 80 || got.Bytes != want.Bytes {
+			t.Errorf("%s: %d keys with %d bytes, want 80 with %d", name, got.Keys, got.Bytes, want.Bytes)
+		}
+	}
+	if got := keysReport(t, `[{"db":1,"name":"a","memory":5},{"db":2,"key":"a","bytes":7}]`, "-", "--db=1"); got.Bytes != 5 {
+		t.Errorf("JSON of another program: %d bytes, want 5", got.Bytes)
+	}
+	for _, input := range []string{"key,bytes\na,1\n", "db,key,bytes\n,a,1\n0,b,1\n", `{"key":"a"}`, `["a"]`} {
+		if code, _, stderr := analyze(t, input, "keys", "-", "--db=0"); code != exitFailed || !regexp.MustCompile("--db (cannot|needs)").MatchString(stderr) {
+			t.Errorf("%q: exit %d: %s", input, code, stderr)
+		}
+	}
+}
+
+func TestDiffTellsNamesakesApart(t *testing.T) {
+	const columns = "database memory_before_bytes memory_before_high_bytes memory_after_bytes"
+	for name, c := range map[string]struct {
+		before, after string // the database and size of each key named big
+		others        int    // further keys of 1,000 bytes, which can fill the list of the largest
+		want          string
+	}{
+		"the smaller one grew":      {"0:9000 1:2000", "0:9000 1:50000", 0, "1 2000 2000 50000"},
+		"it is still the smaller":   {"0:9000 1:2000", "0:9000 1:5000", 0, "1 2000 2000 5000"},
+		"both grew":                 {"0:9000 1:2000", "0:9500 1:5000", 0, "1 2000 2000 5000; 0 9000 9000 9500"},
+		"it was not listed":         {"0:9000 1:200", "0:9000 1:50000", 300, "1  200 50000"},
+		"it is new":                 {"0:9000", "0:9000 1:5000", 300, "1 0 0 5000"},
+		"restored":                  {"0:9000", "3:9000", 0, ""},
+		"restored, and grew":        {"0:9000", "3:9500", 0, "3 9000 9000 9500"},
+		"moved, or its twin gone":   {"0:9000 1:200", "1:50000", 300, "1  9000 50000"},
+		"OLD has no databases":      {":9000", "3:9500", 0, "3 9000 9000 9500"},
+		"OLD may have the namesake": {":9000 :200", "0:9000 1:50000", 300, "1  9000 50000"},
+	} {
+		table := func(keys string) string {
+			rows := "db,key,bytes\n"
+			for key := range strings.FieldsSeq(keys) {
+				rows += strings.Replace(key, ":", ",big,", 1) + "\n"
+			}
+			for i := range c.others {
+				rows += fmt.Sprintf("0,other:%d,1000\n", i)
+			}
+			return writeFile(t, "keys.csv", rows)
+		}
+		t.Run(name, func(t *testing.T) {
+			before, after := table(c.before), table(c.after)
+			summary := writeFile(t, "part", expect(t, []string{"keys", before, "--partial"}))
+			for _, old := range []string{before, summary} {
+				if c.want == "" {
+					expect(t, []string{"diff", old, after}, "!Big keys")
+				} else {
+					expectColumns(t, []string{"diff", old, after, "--format=csv-keys"}, columns, c.want)
+				}
+			}
+		})
 	}
 }

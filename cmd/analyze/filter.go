@@ -55,7 +55,7 @@ func (p *filterFlags) addPatterns(f *pflag.FlagSet) {
 
 func (p *filterFlags) add(f *pflag.FlagSet) {
 	p.addPatterns(f)
-	f.IntSliceVar(&p.dbs, "db", nil, "read only the databases with these `numbers`, of running servers, RDB and append-only files (-1: all)")
+	f.IntSliceVar(&p.dbs, "db", nil, "read only the databases with these `numbers`, of running servers, RDB and append-only files, and tables that name them (-1: all)")
 	f.StringSliceVar(&p.kinds, "type", nil, "only keys of these types: string, hash, list, set, zset, stream")
 	cli.SetChoices(f, "type", "string", "hash", "list", "set", "zset", "stream")
 	f.StringArrayVar(&p.ttl, "ttl", nil, "only keys with this `time` to live, such as '<1h' or '>30d'; none: those that never expire")
@@ -84,6 +84,14 @@ func (p *filterFlags) given() (names []string) {
 		}
 	}
 	return names
+}
+
+// givenWithDB returns the names of all flags that are set.
+func (p *filterFlags) givenWithDB() []string {
+	if p.dbs == nil {
+		return p.given()
+	}
+	return append(p.given(), "--db")
 }
 
 // text returns the flags that are set, in command-line syntax and a fixed order.

@@ -33,8 +33,28 @@ func (o *Options) wantsDB(db int) bool { return o.DBs == nil || slices.Contains(
 // withDBs reports whether inputs of a format contain the database of each key.
 func (f Format) withDBs() bool { return f == RDB || f == AOF || f == Live }
 
+// mayTellDBs reports whether an input has a place for the database of each key. A row may leave it empty.
+func (in *input) mayTellDBs() bool {
+	if in.csv != nil {
+		return in.csv.at[dbColumn] != absent
+	}
+	return in.note.Format.withDBs() || in.note.Format == JSON || in.note.Format == JSONList
+}
+
 // errNoDBs is the error if --db is set and an input does not contain databases.
-var errNoDBs = errors.New("--db cannot select its keys: that works only for running servers, RDB and append-only files")
+var errNoDBs = errors.New("--db cannot select its keys: that works only for running servers, RDB and append-only files, " +
+	"and tables with a column database")
+
+// wantsDBOf reports whether a listed key is in a database that must be read. If its row does not
+// tell, it counts the key as excluded.
+func (w *worker) wantsDBOf(e *Key) bool {
+	if w.o.DBs != nil && !e.HasDB {
+		w.sums.LeftOut++
+		w.sums.Unjudged++
+		return false
+	}
+	return w.o.wantsDB(e.DB)
+}
 
 // addDB adds keys of a database.
 func (n *Note) addDB(more Database) {

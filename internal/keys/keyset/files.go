@@ -80,7 +80,7 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	if err := s.parts.checkRecipe(inputName(p.name), o.recipe(false), o); err != nil {
 		return nil, err
 	}
-	if o.DBs != nil && !in.note.Format.withDBs() {
+	if o.DBs != nil && !in.mayTellDBs() {
 		return nil, fmt.Errorf("%s: %w", in.note.Format, errNoDBs)
 	}
 	o.noteFormat(in.note.Format)

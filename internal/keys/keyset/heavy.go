@@ -21,6 +21,8 @@ type HeavyKey struct {
 	Unnamed    bool // the key comes from a part (a file with sums) that omits the key's name
 	Channel    bool // it is no key, but the channel of SPUBLISH
 	Bytes, Ops uint64
+	DB         int
+	HasDB      bool // false for the keys of logs, which are counted by name
 }
 
 // Noun returns "key" or "channel".
@@ -83,27 +85,33 @@ func (h *heaviest) Swap(i, j int) { h.keys[i], h.keys[j] = h.keys[j], h.keys[i] 
 func (h *heaviest) Push(k any)    { h.keys = append(h.keys, k.(HeavyKey)) }
 func (h *heaviest) Pop() any      { panic("keyset: unexpected call of heaviest.Pop") }
 
-// Less orders keys of equal weight by their names, so that the result does not
-// depend on the order of the input.
-func (h *heaviest) Less(i, j int) bool {
-	a, b := h.keys[i].Load(h.by), h.keys[j].Load(h.by)
-	return a < b || a == b && h.keys[i].Text > h.keys[j].Text
+// Less reports whether a key ranks after another.
+func (h *heaviest) Less(i, j int) bool { return heavierFirst(&h.keys[i], &h.keys[j], h.by) > 0 }
+
+// heavierFirst orders keys of equal weight by their names and databases, so that the result
+// does not depend on the order of the input.
+func heavierFirst(a, b *HeavyKey, by Measure) int {
+	if order := cmp.Compare(b.Load(by), a.Load(by)); order != 0 {
+		return order
+	}
+	return cmp.Or(strings.Compare(a.Text, b.Text), cmp.Compare(a.ID, b.ID), cmp.Compare(a.DB, b.DB))
 }
 
 // add adds a key, if its load is large enough.
-func (h *heaviest) add(key []byte, bytes, ops uint64) {
-	weight := ops
+func (h *heaviest) add(e *Key) {
+	weight := e.Ops
 	if h.by == Bytes {
-		weight = bytes
+		weight = e.Bytes
 	}
-	if weight == 0 || weight < h.least || len(key) > MaxTagBytes {
+	if weight == 0 || weight < h.least || len(e.Text) > MaxTagBytes {
 		return
 	}
 	full := len(h.keys) == heavyKeys
-	if full && weight == h.least && string(key) >= h.keys[0].Text {
+	if full && weight == h.least && !e.precedes(&h.keys[0]) {
 		return
 	}
-	k := newHeavyKey(string(key), bytes, ops)
+	k := newHeavyKey(string(e.Text), e.Bytes, e.Ops)
+	k.DB, k.HasDB = e.DB, e.HasDB
 	if full {
 		h.keys[0] = k
 		heap.Fix(h, 0)
@@ -115,6 +123,11 @@ func (h *heaviest) add(key []byte, bytes, ops uint64) {
 	}
 }
 
+// precedes reports whether a key ranks before another of equal weight.
+func (e *Key) precedes(other *HeavyKey) bool {
+	return string(e.Text) < other.Text || (e.DB < other.DB && string(e.Text) == other.Text)
+}
+
 // weights holds the heaviest keys that one worker has read.
 type weights struct {
 	bytes, ops heaviest
@@ -124,10 +137,10 @@ type weights struct {
 
 func (w *weights) add(e *Key) {
 	if e.HasBytes {
-		w.bytes.add(e.Text, e.Bytes, e.Ops)
+		w.bytes.add(e)
 	}
 	if e.HasOps {
-		w.ops.add(e.Text, e.Bytes, e.Ops)
+		w.ops.add(e)
 	}
 }
 
@@ -146,8 +159,6 @@ func (h *Heavy) finish(l *Logged) {
 
 // sortHeavy returns the heaviest keys, the heaviest first.
 func sortHeavy(keys []HeavyKey, by Measure) []HeavyKey {
-	slices.SortFunc(keys, func(a, b HeavyKey) int {
-		return cmp.Or(cmp.Compare(b.Load(by), a.Load(by)), strings.Compare(a.Text, b.Text), cmp.Compare(a.ID, b.ID))
-	})
+	slices.SortFunc(keys, func(a, b HeavyKey) int { return heavierFirst(&a, &b, by) })
 	return keys[:min(len(keys), heavyKeys)]
 }

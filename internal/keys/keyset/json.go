@@ -30,7 +30,8 @@ type jsonKey struct {
 	Expire    any          `json:"expiration"`
 
 	// These are ignored unless they are numbers.
-	DB        json.RawMessage `json:"database"`
+	Database  json.RawMessage `json:"database"`
+	DB        json.RawMessage `json:"db"`
 	TextBytes json.RawMessage `json:"len_largest_element"`
 }
 
@@ -93,12 +94,21 @@ func jsonFields(line []byte) (p rowValues, unit uint64, ok bool) {
 			unit = columnUnit
 		}
 	}
+	p[dbColumn] = databaseField(all["database"], all["db"])
 	return p, unit, p[keyColumn] != nil && (plain || known > 1)
+}
+
+// databaseField returns the field "database" of an object, or else its field "db".
+func databaseField(database, db json.RawMessage) []byte {
+	if database != nil {
+		return database
+	}
+	return db
 }
 
 // addJSONEntry adds the key of an object.
 func (w *worker) addJSONEntry(k *jsonKey) error {
-	p := rowValues{keyColumn: []byte(*k.Key), dbColumn: k.DB, textBytesColumn: k.TextBytes}
+	p := rowValues{keyColumn: []byte(*k.Key), dbColumn: databaseField(k.Database, k.DB), textBytesColumn: k.TextBytes}
 	if k.KeyBytes != nil {
 		p[keyColumn] = k.KeyBytes
 	}

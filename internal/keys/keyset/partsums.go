@@ -125,6 +125,7 @@ type partHeavy struct {
 	Tag   sketch.ID      `json:"tag,omitempty"`
 	Bytes uint64         `json:"bytes,omitempty"`
 	Ops   uint64         `json:"ops,omitempty"`
+	DB    *int           `json:"db,omitempty"`
 }
 
 // partLogged holds the operation counts of the keys that occur in logs.
@@ -219,6 +220,9 @@ func (p *partSums) takeBins(s *Summary) {
 func heavyRows(keys []HeavyKey, pseudonyms *sketch.Pseudonyms) (rows []partHeavy) {
 	for _, k := range keys {
 		row := partHeavy{Bytes: k.Bytes, Ops: k.Ops}
+		if k.HasDB {
+			row.DB = new(k.DB)
+		}
 		if pseudonyms == nil && !k.Unnamed {
 			row.Key = new(partfile.Text(k.Text))
 		} else {
@@ -234,12 +238,17 @@ func heavyRows(keys []HeavyKey, pseudonyms *sketch.Pseudonyms) (rows []partHeavy
 
 // heavy returns the key that was written to a part.
 func (p *partHeavy) heavy(partIDs *sketch.PartIDs) HeavyKey {
+	var k HeavyKey
 	if p.Key != nil {
-		return newHeavyKey(string(*p.Key), p.Bytes, p.Ops)
+		k = newHeavyKey(string(*p.Key), p.Bytes, p.Ops)
+	} else {
+		k = HeavyKey{ID: partIDs.Of(p.ID), Unnamed: true, Bytes: p.Bytes, Ops: p.Ops}
+		if p.Tag != 0 {
+			k.Tag = partIDs.Of(p.Tag)
+		}
 	}
-	k := HeavyKey{ID: partIDs.Of(p.ID), Unnamed: true, Bytes: p.Bytes, Ops: p.Ops}
-	if p.Tag != 0 {
-		k.Tag = partIDs.Of(p.Tag)
+	if p.DB != nil {
+		k.DB, k.HasDB = *p.DB, true
 	}
 	return k
 }

@@ -69,6 +69,12 @@ func (w *worker) addRecord(c *columns, record []byte, plain bool) error {
 func (w *worker) addRow(p *rowValues, sizes sizeFormat) (err error) {
 	e := &w.current
 	*e = Key{Text: p[keyColumn]}
+	if db, isNumber := wholeNumber(p[dbColumn]); isNumber {
+		e.DB, e.HasDB = db, true
+	}
+	if !w.wantsDBOf(e) {
+		return nil
+	}
 	if e.Bytes, err = sizes.parse(p[bytesColumn]); err != nil {
 		return fmt.Errorf("bytes %s: %w", snippet(p[bytesColumn]), err)
 	}
@@ -86,9 +92,6 @@ func (w *worker) addRow(p *rowValues, sizes sizeFormat) (err error) {
 	}
 	if err := w.setValueFields(e, p); err != nil {
 		return err
-	}
-	if db, isNumber := wholeNumber(p[dbColumn]); isNumber {
-		e.DB, e.HasDB = db, true
 	}
 	if isTotal(e.Text) {
 		w.sums.totals = append(w.sums.totals, e.Bytes, e.Ops)

@@ -31,7 +31,7 @@ func NewReading() *Reading { return &Reading{names: newNameFilter()} }
 // Next returns the Reading of the new keyset. The old one must have been read.
 func (r *Reading) Next() *Reading {
 	next := &Reading{before: r, kept: map[string]*atomic.Bool{}}
-	for _, k := range r.follow().keys {
+	for _, k := range r.largestExpiring() {
 		next.kept[k.Text] = new(atomic.Bool)
 	}
 	return next
@@ -121,13 +121,13 @@ type largest []largeKey
 
 // largeKey is a key with its size.
 type largeKey struct {
-	Text        string
+	identity
 	Bytes       uint64
 	leftSeconds float64 // its time to live; 0 if it has none, or that is unknown
 }
 
 func largerFirst(a, b largeKey) int {
-	return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Text, b.Text))
+	return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Text, b.Text), cmp.Compare(a.db, b.db))
 }
 
 func (l *largest) wants(k *keyset.Key) bool {
@@ -135,11 +135,11 @@ func (l *largest) wants(k *keyset.Key) bool {
 		return len(k.Text) <= keyset.MaxTagBytes
 	}
 	last := &(*l)[MaxKeys-1]
-	return (k.Bytes > last.Bytes || k.Bytes == last.Bytes && string(k.Text) < last.Text) && len(k.Text) <= keyset.MaxTagBytes
+	return (k.Bytes > last.Bytes || k.Bytes == last.Bytes && string(k.Text) <= last.Text) && len(k.Text) <= keyset.MaxTagBytes
 }
 
 func (l *largest) add(k *keyset.Key) {
-	one := largeKey{Text: string(k.Text), Bytes: k.Bytes, leftSeconds: float64(k.LeftMillis) / 1000}
+	one := largeKey{identity: identityOf(string(k.Text), k.DB, k.HasDB), Bytes: k.Bytes, leftSeconds: float64(k.LeftMillis) / 1000}
 	at, _ := slices.BinarySearchFunc(*l, one, largerFirst)
 	*l = slices.Insert(*l, at, one)
 	*l = (*l)[:min(len(*l), MaxKeys)]

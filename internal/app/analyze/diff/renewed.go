@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"slotbench/internal/keys/prefixtree"
-	"slotbench/internal/redis/slot"
 )
 
 // This file follows the largest expiring keys by name. A pattern's mean size hides a key
@@ -13,36 +12,38 @@ import (
 // followed holds the largest expiring keys of a keyset.
 type followed struct {
 	*Reading
-	keys  largest
+	listing
 	floor uint64 // no other expiring key is larger
 }
 
-// follow returns these keys. A summary file does not tell which of its largest keys expire.
-func (r *Reading) follow() followed {
-	f := followed{Reading: r}
+// largestExpiring returns these keys. A summary file does not tell which of its largest keys expire.
+func (r *Reading) largestExpiring() (keys largest) {
 	if r.hasParts {
-		for _, k := range r.Summary.Heavy.ByBytes {
-			f.keys = append(f.keys, largeKey{Text: k.Text, Bytes: k.Bytes})
-		}
+		keys = r.heaviest()
 	} else {
 		for _, one := range r.expiring {
-			f.keys = append(f.keys, *one...)
+			keys = append(keys, *one...)
 		}
 	}
-	slices.SortFunc(f.keys, largerFirst)
-	if len(f.keys) >= MaxKeys {
-		f.keys = f.keys[:MaxKeys]
+	slices.SortFunc(keys, largerFirst)
+	return keys[:min(len(keys), MaxKeys)]
+}
+
+func (r *Reading) follow() followed {
+	f := followed{Reading: r, listing: r.listingOf(r.largestExpiring())}
+	if len(f.keys) == MaxKeys {
 		f.floor = f.keys[MaxKeys-1].Bytes
 	}
 	return f
 }
 
-// find returns a key if it is listed. Otherwise it returns the most that the key can
-// take, which is 0 unless it is known to be there.
-func (f followed) find(name string) largeKey {
-	if at := slices.IndexFunc(f.keys, func(k largeKey) bool { return k.Text == name }); at >= 0 {
-		return f.keys[at]
+// find returns a key of the other keyset if it is listed. Otherwise it returns the most that the key can
+// take, which is 0 unless its name is known to be there.
+func (f followed) find(k identity, other followed) largeKey {
+	if found, _ := f.counterparts(k, other.listing); len(found) > 0 {
+		return found[0]
 	}
+	name := k.Text
 	present := f.names != nil && f.names.mayHave([]byte(name))
 	if kept := f.kept[name]; kept != nil {
 		present = kept.Load()
@@ -50,7 +51,7 @@ func (f followed) find(name string) largeKey {
 	if !present {
 		return largeKey{}
 	}
-	return largeKey{Bytes: min(f.floor, f.Summary.Bins.Bytes[slot.CRC16(slot.Hashed([]byte(name)))])}
+	return largeKey{Bytes: f.mostUnlisted(name, f.keys, f.floor)}
 }
 
 // renewal is the change of the largest keys of a pattern that both keysets have.
@@ -87,7 +88,7 @@ func renewalsOf(pairs []prefixtree.Pair, older, newer *Reading, interval, least 
 	all := make([]renewal, len(pairs))
 	before, after := older.follow(), newer.follow()
 	for _, now := range after.keys {
-		was := before.find(now.Text)
+		was := before.find(now.identity, after)
 		if was.Bytes == 0 || float64(now.Bytes) <= least*float64(was.Bytes) {
 			continue
 		}
@@ -96,7 +97,7 @@ func renewalsOf(pairs []prefixtree.Pair, older, newer *Reading, interval, least 
 		}
 	}
 	for _, was := range before.keys {
-		now := after.find(was.Text)
+		now := after.find(was.identity, before)
 		at := prefixtree.PairOf(pairs, was.Text)
 		if at < 0 || now.Bytes == 0 {
 			continue

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"slotbench/internal/app/analyze/report"
@@ -225,11 +226,12 @@ func (r *Report) nodesSection() human.Section {
 
 func (r *Report) keysSection() human.Section {
 	shown := r.Keys[:min(len(r.Keys), (r.top+1)/2)]
-	t := human.NewTable("key", "now", "before").Names(0).Named("keys")
+	t := human.NewTable("key", "now", "before", "db").Names(0).Named("keys")
 	for _, k := range r.Keys {
 		t.PutHidden(report.Data("key", k.Name).With("memory_before_bytes", report.Known(k.OldBytes, !k.AtMost)).
-			With("memory_before_high_bytes", k.OldBytes).With("memory_after_bytes", k.Bytes))
+			With("memory_before_high_bytes", k.OldBytes).With("memory_after_bytes", k.Bytes).WithAdded("database", k.DB))
 	}
+	needsDB := len(r.Databases) > 0
 	for i, name := range report.ShortenAll(lists.Map(shown, func(k Key) string { return k.Name })) {
 		before := human.Bytes(shown[i].OldBytes)
 		if shown[i].AtMost {
@@ -237,9 +239,13 @@ func (r *Report) keysSection() human.Section {
 		} else if shown[i].OldBytes == 0 {
 			before = "new"
 		}
-		t.Add(name, human.Bytes(shown[i].Bytes), before)
+		db := ""
+		if needsDB && shown[i].DB != nil {
+			db = strconv.Itoa(*shown[i].DB)
+		}
+		t.Add(name, human.Bytes(shown[i].Bytes), before, db)
 	}
-	return human.Section{Title: "Big keys that are new or grew", Table: t}
+	return human.Section{Title: "Big keys that are new or grew", Table: t.WithoutEmpty()}
 }
 
 // whyNoTime says why the time between the keysets is unknown.
