@@ -100,7 +100,8 @@ func TestFilters(t *testing.T) {
 	}
 	for flags, want := range map[string]string{
 		"plan --match x": "slots move with all their keys", "keys --ttl 5": "'<1h'", "keys --type hsah": "--type", "keys --min-bytes lots": "--min-bytes",
-		"top --node 0": "--topology", "keys --slot 20000": "--slot",
+		"keys --min-elements 1kb": "--min-elements",
+		"top --node 0":            "--topology", "keys --slot 20000": "--slot",
 	} {
 		words := strings.Fields(flags)
 		if code, _, stderr := analyze(t, input, append(words, "-")...); code != exitUsage || !strings.Contains(stderr, want) {

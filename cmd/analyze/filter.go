@@ -26,7 +26,7 @@ import (
 
 // filterFlags holds the flags that select which input keys are read.
 type filterFlags struct {
-	match, exclude, ttl, idle, minBytes, slots, kinds, nodes []string
+	match, exclude, ttl, idle, minBytes, minElements, slots, kinds, nodes []string
 
 	dbs []int // nil after validate: all
 
@@ -35,14 +35,15 @@ type filterFlags struct {
 
 // filterNames holds the names of the flags, in the order in which messages list
 // them.
-var filterNames = []string{"match", "type", "ttl", "min-bytes", "slot", "node", "idle", "exclude"}
+var filterNames = []string{"match", "type", "ttl", "min-bytes", "min-elements", "slot", "node", "idle", "exclude"}
 
 const filterHelp = `
 Filters: --match 'user:*' (as in KEYS), --exclude 'tmp:*', --type hash,list,
---ttl none, '<1h' or '>30d', --idle '>30d', --min-bytes 1MB, --slot 0-99,200,
---db 0, and --node with the number, address or id of a node of --topology. A key
-must meet all that are given. Repeated limits narrow a range, as in --ttl '>2d'
---ttl '<5d'; repeated patterns, types, slots, databases and nodes add up.`
+--ttl none, '<1h' or '>30d', --idle '>30d', --min-bytes 1MB,
+--min-elements 5000, --slot 0-99,200, --db 0, and --node with the number,
+address or id of a node of --topology. A key must meet all that are given.
+Repeated limits narrow a range, as in --ttl '>2d' --ttl '<5d'; repeated
+patterns, types, slots, databases and nodes add up.`
 
 // everyDB is the value of --db for all databases.
 const everyDB = -1
@@ -61,6 +62,7 @@ func (p *filterFlags) add(f *pflag.FlagSet) {
 	f.StringArrayVar(&p.ttl, "ttl", nil, "only keys with this `time` to live, such as '<1h' or '>30d'; none: those that never expire")
 	f.StringArrayVar(&p.idle, "idle", nil, "only keys with this `time` since their last use, such as '>30d' or '<1h'")
 	f.StringArrayVar(&p.minBytes, "min-bytes", nil, "only keys of at least this `size`, such as 1000, 10KB or 1MiB")
+	f.StringArrayVar(&p.minElements, "min-elements", nil, "only keys with at least this `number` of elements; a string has one")
 	f.StringArrayVar(&p.slots, "slot", nil, "only keys in these `slots`, such as 0-99,200")
 	f.StringSliceVar(&p.nodes, "node", nil, "only keys of these nodes of --topology, by number, address or id")
 }
@@ -68,7 +70,7 @@ func (p *filterFlags) add(f *pflag.FlagSet) {
 // values returns the values of each flag in filterNames.
 func (p *filterFlags) values() [][]string {
 	joined := func(list []string) []string { return []string{strings.Join(list, ",")} }
-	return lists.Map([][]string{p.match, joined(p.kinds), p.ttl, p.minBytes, p.slots, joined(p.nodes), p.idle, p.exclude}, distinctValues)
+	return lists.Map([][]string{p.match, joined(p.kinds), p.ttl, p.minBytes, p.minElements, p.slots, joined(p.nodes), p.idle, p.exclude}, distinctValues)
 }
 
 // distinctValues sorts the values of a flag, and removes empty and repeated ones.
@@ -133,6 +135,13 @@ func (p *filterFlags) validate(f *faults) {
 			f.addf("--min-bytes %q: %w", text, err)
 		}
 		p.filter.MinBytes = max(p.filter.MinBytes, bytes)
+	}
+	for _, text := range distinctValues(p.minElements) {
+		elements, err := strconv.ParseUint(text, 10, 64)
+		if err != nil {
+			f.addf("--min-elements %q: want a whole number, such as 5000", text)
+		}
+		p.filter.MinElements = max(p.filter.MinElements, elements)
 	}
 	for _, text := range distinctValues(p.slots) {
 		ranges, err := slot.ParseRanges(text, slot.DefaultCount)

@@ -90,3 +90,35 @@ func TestRepeatedFilters(t *testing.T) {
 		t.Errorf("the summary lacks the expired key:\n%s", out)
 	}
 }
+
+func TestMinElements(t *testing.T) {
+	s := startLogging(t)
+	s.lua(`for i = 1, 600 do r('RPUSH', 'list', i) r('SADD', 'set', 'm' .. i) end
+		for i = 1, 599 do r('HSET', 'hash', i, 1) r('ZADD', 'zset', i, i) r('XADD', 'stream', '*', 'f', i) end
+		r('SET', 'string', string.rep('x', 5000))`)
+	sources := s.everySource(t)
+	delete(sources, "part")
+	for name, input := range sources {
+		for limit, want := range map[string]uint64{"1": 6, "2": 5, "599": 5, "600": 2, "601": 0} {
+			if got := keysReport(t, "", input, "--min-elements", limit).Keys; got != want {
+				t.Errorf("%s: %d keys with at least %s elements, want %d", name, got, limit, want)
+			}
+		}
+	}
+	s.Text("XTRIM", "stream", "MAXLEN", "0")
+	for _, input := range []string{s.url, s.save(), sources["aof"]} {
+		if got := keysReport(t, "", input, "--min-elements=2").Keys; got != 4 {
+			t.Errorf("%s: %d keys besides an empty stream, want 4", input, got)
+		}
+	}
+	const rdbTools = "database,type,key,size_in_bytes,encoding,num_elements,len_largest_element,expiry\n" +
+		"0,string,a,5100,string,5000,5000,\n0,hash,b,900,ziplist,10,40,\n"
+	if got := keysReport(t, rdbTools, "-", "--min-elements=10"); got.Bytes != 900 {
+		t.Errorf("redis-rdb-tools: %d bytes, want only the 900 of the hash", got.Bytes)
+	}
+	for _, input := range []string{"a\nb\n", "key,bytes\na,1\n", "key,type,bytes\na,hash,1\n", `1.0 [0 a:1] "HGET" "a" "f"` + "\n"} {
+		if code, _, stderr := analyze(t, input, "keys", "-", "--min-elements=2"); code != exitFailed || !strings.Contains(stderr, "what --min-elements needs") {
+			t.Errorf("%q: exit %d: %s", input, code, stderr)
+		}
+	}
+}

@@ -160,7 +160,7 @@ const rootExamples = `  analyze keys keys.txt --nodes 6               # how skew
 // shortHelp chooses what --help lists.
 var shortHelp = cli.Help{
 	Groups: []cli.Group{
-		{Title: "Only some keys", Flags: []string{"match", "type", "ttl", "idle", "min-bytes"}},
+		{Title: "Only some keys", Flags: []string{"match", "type", "ttl", "idle", "min-bytes", "min-elements"}},
 		{Title: "Dragonfly", Flags: []string{"dragonfly-threads", "dragonfly-shard-by"}},
 		{Title: "Output", Flags: []string{"format", "out", "details"}},
 	},

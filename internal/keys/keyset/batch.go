@@ -116,7 +116,7 @@ func (d *dump) addBatch(w *worker, b *batch) {
 	var db Database
 	from := 0
 	e := &w.current
-	*e = Key{HasBytes: true, HasKind: true, HasTTL: true, HasDB: true}
+	*e = Key{HasBytes: true, HasKind: true, HasTTL: true, HasDB: true, counted: true}
 	for i := range b.items {
 		it := &b.items[i]
 		e.Text = b.text[from:it.end]

@@ -170,7 +170,7 @@ func (l *changeLog) count(w *worker, note *Note) {
 		e := &w.current
 		*e = Key{
 			Text: w.text, Bytes: f.Bytes, Elements: f.Elements, Kind: f.Kind, Encoding: f.Encoding, Shared: f.Shared, DB: f.DB,
-			HasBytes: true, HasKind: f.Kind != rdb.None, HasTTL: true, HasDB: true,
+			HasBytes: true, HasKind: f.Kind != rdb.None, HasTTL: true, HasDB: true, counted: f.Kind == rdb.Stream,
 		}
 		e.setExpiry(f.ExpireMillis, now)
 		if f.HasTextBytes {

@@ -100,7 +100,7 @@ func (s *scanner) sizeByDump(ctx context.Context, keys []*liveKey) error {
 	dumps := make([]*redisclient.Reply, len(keys))
 	for i, k := range keys {
 		long := k.Elements > maxDumpedElements || (k.Kind == rdb.String && k.Elements > maxIntegerBytes)
-		if k.hasLength && !long && !s.onDisk {
+		if k.counted && !long && !s.onDisk {
 			dumps[i] = batch.Add("DUMP", k.name)
 		}
 	}
@@ -123,7 +123,7 @@ func (s *scanner) sizeByElements(ctx context.Context, keys []*liveKey) error {
 	samples := make([][]*redisclient.Reply, len(keys))
 	groups := make([]*redisclient.Reply, len(keys))
 	for i, k := range keys {
-		if k.hasLength && !k.HasBytes {
+		if k.counted && !k.HasBytes {
 			samples[i] = askForElements(&batch, k)
 			if k.Kind == rdb.Stream {
 				groups[i] = batch.Add("XINFO", "GROUPS", k.name)
@@ -135,7 +135,7 @@ func (s *scanner) sizeByElements(ctx context.Context, keys []*liveKey) error {
 	}
 	for i, k := range keys {
 		switch {
-		case k.HasBytes || !k.hasLength:
+		case k.HasBytes || !k.counted:
 		case k.Kind == rdb.String:
 			k.Bytes = s.estimator.String(len(k.name), k.Elements, false)
 			k.HasBytes = true

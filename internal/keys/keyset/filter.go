@@ -17,7 +17,9 @@ type Filter struct {
 	TTL      *Lifetimes
 	Idle     *Lifetimes // by the time since the last use; Never must be false
 	MinBytes uint64
-	Slots    *[slot.DefaultCount]bool
+	// MinElements selects collections by their length. A string or a module's value is one element.
+	MinElements uint64
+	Slots       *[slot.DefaultCount]bool
 }
 
 // Lifetimes selects keys by their time to live: either keys that never expire,
@@ -45,22 +47,41 @@ func (f *Filter) PicksName(key []byte) bool {
 // be decided, because the input lacks a property that the filter needs.
 func (f *Filter) picks(e *Key) (picked, known bool) {
 	idle, hasIdle := e.Idle()
+	elements, hasElements := e.length()
 	switch {
 	case !f.PicksName(e.Text),
 		f.Kinds != nil && e.HasKind && !slices.Contains(f.Kinds, e.Kind),
 		f.TTL != nil && e.HasTTL && !f.TTL.holds(e),
 		f.Idle != nil && hasIdle && (idle <= f.Idle.Over || idle >= f.Idle.Under),
-		e.HasBytes && e.Bytes < f.MinBytes:
+		e.HasBytes && e.Bytes < f.MinBytes,
+		hasElements && elements < f.MinElements:
 		return false, true
 	}
-	known = (f.Kinds == nil || e.HasKind) && (f.TTL == nil || e.HasTTL) && (f.MinBytes == 0 || e.HasBytes) && (f.Idle == nil || hasIdle)
+	known = (f.Kinds == nil || e.HasKind) && (f.TTL == nil || e.HasTTL) && (f.Idle == nil || hasIdle) &&
+		(f.MinBytes == 0 || e.HasBytes) && (f.MinElements == 0 || hasElements)
 	return known, known
 }
 
-// byValue reports whether the filter needs the times or the size of each
+// byValue reports whether the filter needs the times, size or length of each
 // key. On a running server, these must then be read for every key, and not
 // estimated from similar keys.
-func (f *Filter) byValue() bool { return f != nil && (f.TTL != nil || f.Idle != nil || f.MinBytes > 0) }
+func (f *Filter) byValue() bool {
+	return f != nil && (f.TTL != nil || f.Idle != nil || f.MinBytes > 0 || f.MinElements > 0)
+}
+
+// forFilter returns the options with which a running server tells all that the filter needs.
+func (o *Options) forFilter() *Options {
+	if !o.Filter.byValue() {
+		return o
+	}
+	own := *o
+	own.Sample = 1
+	if o.Filter.MinElements > 0 && !o.Lengths {
+		own.Lengths = true
+		own.KeepsIdle = o.Filter.Idle != nil // or a second run would find no idle collection
+	}
+	return &own
+}
 
 // bySlotAlone reports whether the filter checks only the slots.
 func (f *Filter) bySlotAlone() bool {

@@ -64,11 +64,7 @@ func (s *Summary) readLive(ctx context.Context, url string, o *Options, workers 
 	if o, err = o.pickedDB(url); err != nil {
 		return err
 	}
-	if o.Filter.byValue() { // the filter needs the values of each key, so every key must be measured
-		own := *o
-		own.Sample = 1
-		o = &own
-	}
+	o = o.forFilter()
 	cluster := inspect.Cluster{URL: url, Access: o.Access}
 	t, err := cluster.Topology(ctx)
 	if err != nil {

@@ -230,8 +230,8 @@ func readLengths(ctx context.Context, client redisclient.Client, keys []*liveKey
 		if lengths[i] != nil {
 			length, err := lengths[i].Int64() // 0 if the key was deleted, or has another type than guessed
 			k.Elements = uint64(length)
-			k.hasLength = err == nil
-			if k.hasLength && k.Kind == rdb.String {
+			k.counted = err == nil
+			if k.counted && k.Kind == rdb.String {
 				k.SetTextBytes(k.Elements)
 			}
 		}

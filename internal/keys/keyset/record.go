@@ -160,6 +160,7 @@ func (w *worker) setValueFields(e *Key, p *rowValues) (err error) {
 		if e.Elements, err = groupedQuantity(p[elementsColumn]); err != nil {
 			return fmt.Errorf("elements %s: %w", snippet(p[elementsColumn]), err)
 		}
+		e.counted = !isMissing(p[elementsColumn])
 		if length, isNumber := wholeNumber(p[textBytesColumn]); isNumber {
 			e.SetTextBytes(uint64(length))
 		}

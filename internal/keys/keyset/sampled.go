@@ -30,11 +30,10 @@ type scanner struct {
 
 // liveKey is a key of a running server while it is being measured.
 type liveKey struct {
-	Key       // without Text
-	name      string
-	gone      bool   // the key was deleted after SCAN had returned it
-	refused   string // the server's error reply if it does not report the size
-	hasLength bool   // the server has answered the command for Elements
+	Key     // without Text
+	name    string
+	gone    bool   // the key was deleted after SCAN had returned it
+	refused string // the server's error reply if it does not report the size
 	// visited is the largest number of elements that the server has looked at
 	// for Bytes, and wobble is how much Bytes changed when it looked at fewer.
 	// visited is 0 if Bytes does not come from visiting elements.
