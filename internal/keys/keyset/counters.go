@@ -53,6 +53,10 @@ type Counters struct {
 	// was not read.
 	Guessed   uint64 `json:"guessed_keys,omitempty"`
 	Uncounted uint64 `json:"uncounted_collections,omitempty"`
+
+	// ExpiredByUnix is the time of the reading, if keys count as expired by it. A table
+	// with expiry times does not tell when it was made.
+	ExpiredByUnix int64 `json:"expired_by_unix,omitempty"`
 }
 
 func (c *Counters) add(o *Counters) {
@@ -76,6 +80,7 @@ func (c *Counters) add(o *Counters) {
 	c.Guessed += o.Guessed
 	c.Uncounted += o.Uncounted
 	c.Sampled = c.Sampled || o.Sampled
+	c.ExpiredByUnix = max(c.ExpiredByUnix, o.ExpiredByUnix)
 }
 
 const maxUnknownNames = 100

@@ -96,7 +96,9 @@ func (w *worker) addRow(p *rowValues, sizes sizeFormat) (err error) {
 	if isTotal(e.Text) {
 		w.sums.totals = append(w.sums.totals, e.Bytes, e.Ops)
 	}
-	w.addKey(e)
+	if w.addKey(e) && e.TTL == Expired && p[ttlColumn] == nil {
+		w.sums.ExpiredByUnix = w.o.Now.Unix()
+	}
 	return nil
 }
 

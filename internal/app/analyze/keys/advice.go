@@ -171,7 +171,7 @@ func (r *Report) adviseSmallStrings(nodes []*patterns.Node) {
 				continue // as fields, they would lose their times to live on most servers
 			}
 			r.suggest(n.Name, n.Share/2,
-				"%s %s take %s each, most of it names and overhead. As fields of small hashes they take less than half.",
+				"%s %s take %s each. As fields of small hashes, they would have less overhead.",
 				human.Counted(n.Keys, "string"), n.Name, human.Bytes(each))
 		} else {
 			r.adviseSmallStrings(n.Kinds)

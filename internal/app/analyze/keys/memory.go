@@ -154,9 +154,6 @@ func (r *Report) memorySection() (s human.Section, surprising bool) {
 	return s, surprising
 }
 
-// A dump's server is mentioned if the keys are less than dumpShare of its memory.
-const dumpShare = 0.5
-
 // usedMemory returns a sentence that holds the keys against the memory of their
 // servers, or nothing if that is unknown.
 func (r *Report) usedMemory() []human.Line {
@@ -176,12 +173,15 @@ func (r *Report) usedMemory() []human.Line {
 		if in.Format == keyset.AOF.String() { // its used_memory is older than its keys
 			return nil
 		}
+		if in.UsedMemory == 0 && len(in.DBs) > 0 { // its keys are not in the sum
+			return nil
+		}
 		used += in.UsedMemory
 		for _, db := range in.DBs {
 			keys += db.Bytes
 		}
 	}
-	if r.narrowed || keys == 0 || used < keys+notableResidentBytes/4 || report.Share(keys, used) >= dumpShare {
+	if r.narrowed || keys == 0 || report.Share(keys, used) >= 1-notablePurposeShare {
 		return nil
 	}
 	return human.Say(fmt.Sprintf("When the RDB file was written, used_memory was %s, of which the keys are %s. "+

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
@@ -126,7 +127,7 @@ func (r *Report) lead() []human.Line {
 				lines = append(lines, human.Say(r.describeTotal(neverExpire(t.Keys), t.Total, v.ForeverError))...)
 			}
 			if t.TTL == keyset.Expired.String() && max(report.Share(t.Keys, r.Keys), report.Share(t.Bytes, r.Bytes)) >= notableExpiredShare {
-				lines = append(lines, human.Say(r.describeTotal("had already expired", t.Total, keyset.Total{}))...)
+				lines = append(lines, human.Say(r.describeTotal(r.hadExpired(), t.Total, keyset.Total{}))...)
 			}
 		}
 		if v.Idle != nil && (v.Idle.Keys > 0 || r.Measured == 0) {
@@ -201,6 +202,14 @@ func neverExpire(keys uint64) string {
 		return "never expires"
 	}
 	return "never expire"
+}
+
+// hadExpired returns the words that follow a number of expired keys. They name the time, unless it is the input's own.
+func (r *Report) hadExpired() string {
+	if r.ExpiredByUnix == 0 {
+		return "had already expired"
+	}
+	return "had expired by " + time.Unix(r.ExpiredByUnix, 0).UTC().Format("2006-01-02 15:04") + " UTC, when analyze read the input"
 }
 
 // notUsed returns the words that follow a number of idle keys.
