@@ -193,9 +193,9 @@ func TestDatabasesLeaveRoomOnTheScreen(t *testing.T) {
 	s := startDatabases(t)
 	old := writeFile(t, "old.rdb", readFile(t, s.save()))
 	for db, prefix := range []string{"blob:", "page:", "feed:", "mail:", "file:"} {
-		s.fillDB(db, prefix, 1, 90000)
+		s.fillDB(db, prefix, 1, 360000)
 	}
-	s.fillDB(3, "big:", 1, 2000000)
+	s.fillDB(3, "big:", 1, 8000000) // so much that used_memory needs no line
 	now := s.save()
 	expectOnScreen(t, []string{"diff", old, now}, "Big keys")
 	expectOnScreen(t, []string{"keys", now}, "Databases: db 3", "Balance of 3 assumed nodes")

@@ -154,6 +154,9 @@ func (r *Report) memorySection() (s human.Section, surprising bool) {
 	return s, surprising
 }
 
+// notableRestBytes is more memory than an empty server takes, so that it is worth a look at the server.
+const notableRestBytes = 8 << 20
+
 // usedMemory returns a sentence that holds the keys against the memory of their
 // servers, or nothing if that is unknown.
 func (r *Report) usedMemory() []human.Line {
@@ -184,8 +187,11 @@ func (r *Report) usedMemory() []human.Line {
 	if r.narrowed || keys == 0 || report.Share(keys, used) >= 1-notablePurposeShare {
 		return nil
 	}
-	return human.Say(fmt.Sprintf("When the RDB file was written, used_memory was %s, of which the keys are %s. "+
-		"analyze keys with the server's URL shows the rest.", human.Bytes(used), human.Percent(report.Share(keys, used))))
+	text := fmt.Sprintf("At the time of the save, used_memory was %s, of which the keys are %s.", human.Bytes(used), human.Percent(report.Share(keys, used)))
+	if used-keys >= notableRestBytes {
+		text += " analyze keys with the server's URL shows the rest."
+	}
+	return human.Say(text)
 }
 
 // addMemory adds a row for each purpose on each running server, and one for each
