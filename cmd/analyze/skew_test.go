@@ -85,7 +85,7 @@ func TestTheReportBeginsWithTheSlotSkew(t *testing.T) {
 		"":            "Slot skew: 2.000 by bytes, on node 0 of 3 (assumed), caused by the key b.\n",
 		"--by ops":    "Slot skew: 2.400 by requests, on node 2 ",
 		"--by keys":   "Slot skew: 1.000 by keys, ",
-		"--nodes 3,6": "Slot skew: 2.000 and 4.000 by bytes, on 3 and 6 assumed nodes.\n",
+		"--nodes 3,6": "Slot skew: 2.000 and 4.000 by bytes, on 3 and 6 assumed nodes.\nCause: the key b.\n3 keys take 600 B in all.\n",
 		"--nodes 1":   "3 keys take",
 		"--format csv-table": "node,keys,memory_bytes,requests,cpu_us,load_share,skew_ratio,nodes,slots,ranges,metric,topology_assumed,cause," +
 			"largest,largest_share,filter,covered_slots\n0,1,400,1,,0.6666667,2,3,5461,0-5460,bytes,true,the key b,,,,\n1,1,100,1,,0.1666667,0.5,3,5462,5461-10922,bytes,true,,",
@@ -122,4 +122,37 @@ func TestALargeTagIsNotAmongTheOthers(t *testing.T) {
 	}
 	expect(t, with("{acme}:invoice:1%d", "{acme}:invoice:2%d"), "{acme}:invoice:*", "others (2 patterns)", "!Large hash tags")
 	expect(t, with("invoice:{acme}:%d", "order:{acme}:%d"), "Large hash tags: {acme} 16.0 % of the bytes.")
+}
+
+// The names b and f are on the first of three nodes, and apart on 100 nodes.
+// The names c and a are on the two other nodes.
+func TestTheHeadlineNamesASecondCause(t *testing.T) {
+	tag := func(name string, bytes int) []stored { return numbered("{"+name+"}:%d", bytes/1000, 1000) }
+	key := func(name string, bytes int) []stored { return []stored{{name: name, bytes: bytes}} }
+	for _, c := range []struct {
+		heavy       []stored
+		nodes, want string
+	}{
+		{slices.Concat(key("b", 250_000), tag("f", 220_000)), "3", "caused by the key b and the hash tag {f}.\n"},
+		{slices.Concat(key("b", 250_000), tag("f", 100_000)), "3", "caused by the key b.\n"},
+		{slices.Concat(key("b", 250_000), key("f", 220_000)), "3", "caused by the key b and the key f.\n"},
+		{slices.Concat(key("b", 250_000), key("f", 220_000), key("{f}x", 200_000)), "3", "the key b and the key f, among others.\n"},
+		{slices.Concat(key("b", 250_000), tag("f", 220_000), tag("c", 220_000), tag("a", 220_000)), "3", "caused by the key b.\n"},
+		{slices.Concat(key("b", 250_000), tag("f", 220_000)), "3,100", "\nCause on 3 nodes: the key b and the hash tag {f}.\nCause on 100 nodes: the key b.\n"},
+	} {
+		expect(t, []string{"keys", writeKeys(t, slices.Concat(numbered("user:%d", 3000, 150), c.heavy)), "--nodes", c.nodes}, c.want)
+	}
+}
+
+func TestTheMemoryOfAStandaloneDumpComesFirst(t *testing.T) {
+	dump := writeFile(t, "dump.rdb", rdbOf(numbered("user:%d", 3000, 10)))
+	for flags, want := range map[string]string{
+		"":          `^3,000 keys take .*\n.* never expire.*\nSlot skew: .*assumed`,
+		"--nodes 3": "^Slot skew: ",
+		"--by keys": "^Slot skew: ",
+	} {
+		if out := expect(t, append([]string{"keys", dump}, strings.Fields(flags)...)); !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("%q: want %s in:\n%s", flags, want, out)
+		}
+	}
 }

@@ -117,7 +117,7 @@ func (r *Report) adviseTag(by keyset.Measure) bool {
 	r.suggest(a.first.Name, (a.MaxOverMean-a.without)/float64(len(r.Nodes)),
 		"The hash tag %s puts %s into one slot, on node %s. Without it, the slot skew would be %s, not %s.%s",
 		a.first.Name, share, node, human.Ratio(a.withoutFirst), human.Ratio(a.MaxOverMean), a.otherTagsText())
-	if by == r.focus && len(r.ByNodes) == 0 { // the first line of the report says the rest
+	if by == r.focus && len(r.ByNodes) == 0 { // the headline says the rest
 		r.Advice[len(r.Advice)-1].brief = fmt.Sprintf("%s has %s. Slot skew without it: %s.%s",
 			a.first.Name, share, human.Ratio(a.withoutFirst), a.otherTagsText())
 	}

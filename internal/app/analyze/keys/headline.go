@@ -39,7 +39,7 @@ func (r *Report) counted(m keyset.Measure) string {
 	return "requests"
 }
 
-// skewLead returns the sentence on the slot skew, or nothing for a single node.
+// skewLead returns the slot skew and its causes, or nothing for a single node.
 func (r *Report) skewLead() []human.Line {
 	skew := r.Skew.leading(r.focus)
 	if r.covered != nil {
@@ -51,21 +51,48 @@ func (r *Report) skewLead() []human.Line {
 	ratios := lists.Map(r.sizes(), func(size sizeReport) string { return human.Ratio(size.Skew.leading(r.focus).MaxOverMean) })
 	text := fmt.Sprintf("Slot skew: %s by %s, on ", human.Enumerate(ratios, "and"), r.counted(skew.measure))
 	if len(r.ByNodes) > 0 {
-		return human.Say(text + r.describeSizes() + " assumed nodes.")
+		return human.Say(append([]string{text + r.describeSizes() + " assumed nodes."}, r.causesBySize()...)...)
 	}
 	fullest := r.Nodes[skew.Fullest]
 	text += report.NodeLabel(fullest.Addr+fullest.File, fullest.Node)
 	if r.Assumed {
 		text += " of " + r.describeSizes() + " (assumed)"
 	}
-	if a := r.attributionBy(skew.measure); a != nil {
-		link := ": "
-		if a.first.Name != "" { // a key or a hash tag
-			link = ", caused by "
-		}
-		text += link + a.causeCell().Text
+	if a := r.attributionBy(skew.measure); a != nil && a.first.Name != "" { // a key or a hash tag
+		text += ", caused by " + a.causesText()
+	} else if a != nil {
+		text += ": " + a.causeCell().Text
 	}
 	return human.Say(text + ".")
+}
+
+// causesBySize returns a sentence for each cause, with the numbers of nodes on which it holds, unless these are all.
+func (r *Report) causesBySize() []string {
+	var causes []string
+	sizes := map[string][]string{}
+	for _, size := range r.ByNodes {
+		cause := size.causes(size.Skew.leading(r.focus).measure).causesText()
+		if cause == "" { // a single node
+			continue
+		}
+		if sizes[cause] == nil {
+			causes = append(causes, cause)
+		}
+		sizes[cause] = append(sizes[cause], human.Count(size.Count))
+	}
+	return lists.Map(causes, func(cause string) string {
+		if len(sizes[cause]) == len(r.ByNodes) {
+			return "Cause: " + cause + "."
+		}
+		return fmt.Sprintf("Cause on %s nodes: %s.", human.Enumerate(sizes[cause], "and"), cause)
+	})
+}
+
+// memoryLeads reports whether the skew is only a what-if that nobody has asked for, as with the
+// dump of a standalone server. The memory is then the answer.
+func (r *Report) memoryLeads() bool {
+	ofCluster := r.covered != nil || slices.ContainsFunc(r.Read, func(in inputReport) bool { return in.ClusterNode })
+	return r.supposed && r.focus == keyset.Bytes && r.Actual == nil && !ofCluster
 }
 
 // largeTags returns the hash tags that bring several keys and a large share of a measure together, the heaviest first.
@@ -85,7 +112,7 @@ func largeTags(s *keyset.Summary, m keyset.Measure) (large []contributor) {
 func (r *Report) tagsLead() []human.Line {
 	a := cmp.Or(r.attributionBy(r.focus), &attributionReport{})
 	isHidden := func(tag contributor) bool {
-		return tag.Name != a.first.Name && (r.Prefixes == nil || !r.Prefixes.ShowsTag(tag.Name))
+		return tag.Name != a.first.Name && tag.Name != a.second && (r.Prefixes == nil || !r.Prefixes.ShowsTag(tag.Name))
 	}
 	if !slices.ContainsFunc(r.largeTags, isHidden) {
 		return nil

@@ -111,13 +111,22 @@ func (r *Report) detailSections() []human.Section {
 const notableExpiredShare = 0.01
 
 // lead returns the report's opening lines: the slot skew, the count and size of all
-// keys, of those that never expire and of idle ones, and the servers' own figure.
+// keys, and what is known of their memory. The answer comes first.
 func (r *Report) lead() []human.Line {
+	all := human.Say(r.describeAll())
+	if r.memoryLeads() {
+		return slices.Concat(all, r.totalsLead(), r.skewLead(), r.tagsLead(), r.threadLead())
+	}
 	skews := slices.Concat(r.skewLead(), r.actualLead())
 	if r.serversLead() {
 		skews = slices.Concat(r.actualLead(), r.skewLead())
 	}
-	lines := slices.Concat(skews, busiestNode(r.Efforts), human.Say(r.describeAll()), r.tagsLead())
+	return slices.Concat(skews, busiestNode(r.Efforts), all, r.tagsLead(), r.totalsLead(), r.threadLead())
+}
+
+// totalsLead returns the lines on the operations, on keys that never expire, have expired or are
+// idle, and on the servers' own figure.
+func (r *Report) totalsLead() (lines []human.Line) {
 	if r.HasOps && r.LoggedRequests == 0 && !r.OpsAreMicros {
 		lines = append(lines, human.Say("They get "+human.Counted(r.Ops, "operation")+".")...)
 	}
@@ -134,7 +143,7 @@ func (r *Report) lead() []human.Line {
 			lines = append(lines, human.Say(r.describeTotal(notUsed(v.Idle.Keys), *v.Idle, v.IdleError))...)
 		}
 	}
-	return slices.Concat(lines, r.usedMemory(), r.threadLead())
+	return append(lines, r.usedMemory()...)
 }
 
 // onlyWatched reports whether the keys are just those that MONITOR showed, and
@@ -171,7 +180,9 @@ func (r *Report) describeAll() string {
 		text += " on " + human.Counted(len(r.Actual.Nodes), "server")
 	} else if r.UnknownNodes > 0 {
 		text += " in the input"
-	} else if r.Assumed && len(r.Nodes)+len(r.ByNodes) > 1 {
+	} else if len(r.ByNodes) > 0 { // the slot skew has named the sizes
+		text += " in all"
+	} else if r.Assumed && len(r.Nodes) > 1 {
 		text += " on " + r.describeSizes() + " assumed nodes"
 	} else {
 		text += " on " + human.Counted(len(r.Nodes), "node")
