@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -183,9 +184,17 @@ func naiveMissing(text string) bool {
 	return text == "" || slices.Contains(strings.Fields(`n/a #n/a na nan null nil (nil) <nil> none undefined unknown - ? \n`), text)
 }
 
-// naiveAmount parses a whole number such as 12, 12.0 or 1.2e1. It refuses 1.000,
+// naiveAmount parses a whole number such as 12, 12.0, 1.2e1 or 1.000.000. It refuses 1.000,
 // which could mean a thousand.
 func naiveAmount(text string) (uint64, bool) {
+	for _, separator := range ".,' ’\u00a0\u202f" {
+		groups := strings.Split(text, string(separator))
+		grouped := len(groups) > 2 && len(groups[0]) <= 3 && groups[0] >= "1" && net.ParseIP(text) == nil &&
+			!slices.ContainsFunc(groups[1:], func(group string) bool { return len(group) != 3 })
+		if value, err := strconv.ParseUint(strings.Join(groups, ""), 10, 64); grouped && err == nil {
+			return value, value <= MaxAmount
+		}
+	}
 	if value, err := strconv.ParseUint(text, 10, 64); err == nil {
 		return value, value <= MaxAmount
 	}

@@ -3,6 +3,7 @@ package keyset
 import (
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"testing"
 )
@@ -66,11 +67,12 @@ func TestSemicolonsInKeysBeforeASize(t *testing.T) {
 }
 
 // FuzzSizes writes a whole number of units in the ways of spreadsheets. It must be read
-// exactly, and may be refused only for its thousands separators.
+// exactly, and may be refused only for a single thousands separator, or as an IP address.
 func FuzzSizes(f *testing.F) {
 	f.Add(uint32(0), uint8(0), false, false)
 	f.Add(uint32(1024), uint8(1), true, false)
 	f.Add(uint32(999999), uint8(2), true, true)
+	f.Add(uint32(1250300), uint8(1), true, true)
 	f.Fuzz(func(t *testing.T, count uint32, power uint8, grouped, decimalComma bool) {
 		units := []string{"B", " KB", "MiB "}
 		power %= uint8(len(units))
@@ -85,7 +87,7 @@ func FuzzSizes(f *testing.F) {
 		}
 		cell := number + units[power]
 		got, err := sizeFormat{grouping: separator}.parse([]byte(cell))
-		if err != nil && (strings.Contains(number, separator) || want > MaxAmount) {
+		if err != nil && (strings.Count(number, separator) == 1 || net.ParseIP(number) != nil || want > MaxAmount) {
 			return
 		}
 		if err != nil || got != want {
