@@ -51,7 +51,7 @@ func slept(t *results.IOThreads) bool { return t != nil && t.WriteShare < workin
 
 // maySaturate reports whether a closed loop with that limit may have kept the server busy.
 func maySaturate(limit string) bool {
-	return limit == results.LimitedByServer || limit == results.LimitedByEither
+	return HadQueue(limit) || limit == results.LimitedByEither
 }
 
 // wakingRemedy returns how to give a server the time that it needs to start its threads, or "" if it had that.

@@ -55,13 +55,7 @@ func lateSending(rec *results.Record) effect {
 // idleFactor returns how many times more the servers could have done in the time that they were
 // idle. Even if they were always busy, the load generator's speed changes their batches.
 func idleFactor(rec *results.Record) float64 {
-	var busiest float64
-	for _, node := range rec.Nodes {
-		if node.CPUSeconds != nil && rec.Totals.Seconds > 0 {
-			busiest = max(busiest, *node.CPUSeconds/rec.Totals.Seconds)
-		}
-	}
-	return max(loadgenTolerance, 1/busiest)
+	return max(loadgenTolerance, 1/busiestNodeCPUs(rec))
 }
 
 // ClientBehind reports whether the load generator itself was late or too busy.
@@ -153,9 +147,25 @@ func judgeBusy(rec *results.Record) []finding {
 	if busiest <= results.MaxBusyShare || len(rec.Agents) > 0 {
 		return nil
 	}
-	return []finding{delay(rec, "client_busy", results.ClientBound,
-		"a worker of the load generator was busy %.0f %% of the time, more than %.0f %%: "+
-			"add --threads where CPUs are free, or lower the load", 100*busiest, 100*results.MaxBusyShare)}
+	text := fmt.Sprintf("a worker of the load generator was busy %.0f %% of the time, more than %.0f %%", 100*busiest, 100*results.MaxBusyShare)
+	if ServerWasFull(rec) {
+		text = fmt.Sprintf("loadgen and the server were both at their limit, with a worker busy %.0f %% of the time", 100*busiest)
+	}
+	return []finding{delay(rec, "client_busy", results.ClientBound, "%s: %s", text, BusyAdvice(rec))}
+}
+
+// BusyAdvice says what to do about a worker that was busy almost all the time. Without a pipeline, a
+// request costs it about as much as it costs a Redis; with 8, it has a fifth of its time left.
+func BusyAdvice(rec *results.Record) string {
+	const pipeline = "add --pipeline 8, which weighs commands more and the network less"
+	waits := rec.Config.WaitTime != nil || iterationsOf(&rec.Totals).WaitSeconds > 0
+	switch mayPipeline := rec.Totals.AtSaturation && rec.Config.Pipeline <= 1 && !waits && rec.Replay == nil; {
+	case mayPipeline && ServerWasFull(rec):
+		return pipeline
+	case mayPipeline:
+		return pipeline + ", or --threads where CPUs are free"
+	}
+	return "add --threads where CPUs are free, or lower the load"
 }
 
 // largest returns the largest of the shares, or 0 if there is none.

@@ -122,7 +122,7 @@ func hadSpareCPUs(rec *results.Record, m *Metric, perSec float64) bool {
 		}
 		cpus += perSec * micros / 1e6
 	}
-	return limit == results.LimitedByServer && 2*cpus < 1-rec.TakenShare()
+	return HadQueue(limit) && 2*cpus < 1-rec.TakenShare()
 }
 
 // WithUsualNoise returns the assessment of a run on a machine that always takes up to a share of

@@ -120,7 +120,10 @@ func (v Verdict) Says(c assess.Caveat) (mark string, says bool) {
 	if t := v.topic(keyOf(c)); t != nil && t.caveats != nil {
 		return t.mark, true
 	}
-	return "", c.Mark() != "" && v.quotes(cmp.Or(c.Brief, c.Text)) // the ≥ in the cell leads to it
+	if c.Cause == assess.ByLoadgen && c.Mark() != "" && v.isCause(assess.ByLoadgen) { // the ≥ in the cell leads to it
+		return "", true
+	}
+	return "", c.Mark() != "" && v.quotes(cmp.Or(c.Brief, c.Text)) // likewise
 }
 
 // Marks returns the number of marks that the verdict explains. Those of the footnotes follow them.

@@ -35,6 +35,7 @@ const (
 	eventErrors    = "event_errors"
 	lostToEvent    = "lost_to_event"
 	drift          = "drift"
+	clientBusy     = "client_busy"
 )
 
 // The classes of reasons. One that is in none of them reports errors or lost data, and is never left out.
@@ -46,7 +47,7 @@ var (
 	// unsteadiness is what noise causes if it reaches most requests.
 	unsteadiness = []string{drift, "latency_swing", "ended_in_stall"}
 	// slowLoadgen holds the signs that loadgen lacked CPU time.
-	slowLoadgen = []string{"sent_late", "client_starved", "client_busy"}
+	slowLoadgen = []string{"sent_late", "client_starved", clientBusy}
 	// ofTheMeasurement holds all that only doubt the measurement. A verdict quotes one at most, and a large drift.
 	ofTheMeasurement = slices.Concat(backlogs, unsteadiness, slowLoadgen, []string{
 		"machine_noisy", "agent_noisy", "connections_divided", "library_busy", "library_ceiling", "calibrated_floor", "calibrated_ceiling", coresShared,
@@ -56,7 +57,7 @@ var (
 	// withAdvice holds the reasons whose text says what to do.
 	withAdvice = []string{
 		"requests_unsent", string(assess.QueueGrowing), drift, "ended_in_stall", "sent_late", "client_starved", "machine_noisy",
-		"agent_noisy", "client_busy", "connections_divided", "library_busy", "library_ceiling", "calibrated_ceiling",
+		"agent_noisy", clientBusy, "connections_divided", "library_busy", "library_ceiling", "calibrated_ceiling",
 		"no_ports", "requests_not_received",
 	}
 )

@@ -19,7 +19,7 @@ func (v Verdict) causes() (texts []string, advice string) {
 	runs := slices.Concat(lists.Map(worstFirst, v.runsWith)...)
 	runs = slices.DeleteFunc(runs, func(rec *results.Record) bool { return v.mainReason(rec, true).text == "" })
 	for _, same := range lists.GroupBy(runs, func(rec *results.Record) string { return v.mainReason(rec, true).code }) {
-		rec := same[0]
+		rec := v.typical(same)
 		r := v.mainReason(rec, true)
 		text, isOwn := v.wording(rec, r)
 		if texts == nil && (isOwn || !slices.Contains(withAdvice, r.code)) {
@@ -38,6 +38,16 @@ func (v Verdict) causes() (texts []string, advice string) {
 	return texts, advice
 }
 
+// typical returns the run that stands for some with the same main reason. Where loadgen was busy, its
+// server is full if half of theirs were.
+func (v Verdict) typical(same []*results.Record) *results.Record {
+	if v.mainReason(same[0], true).code != clientBusy {
+		return same[0]
+	}
+	full := 2*len(lists.Where(same, assess.ServerWasFull)) >= len(same)
+	return same[slices.IndexFunc(same, func(rec *results.Record) bool { return assess.ServerWasFull(rec) == full })]
+}
+
 // wording returns the text of a reason, and whether that is the verdict's own. Its own has no numbers,
 // since the table has them, or they differ from run to run.
 func (v Verdict) wording(rec *results.Record, r reason) (text string, isOwn bool) {
@@ -45,6 +55,9 @@ func (v Verdict) wording(rec *results.Record, r reason) (text string, isOwn bool
 	case r.code == fellBehind && len(rec.Phases) == 0:
 		return assess.Laggard(rec) + " did not keep up with the target rate, so latency grows with the length of the run", true
 	case v.single == nil && rec.Verdict.Status == results.ClientBound && len(rec.Agents) == 0 && slices.Contains(slowLoadgen, r.code):
+		if r.code == clientBusy && assess.ServerWasFull(rec) {
+			return "loadgen and the server were both at their limit", true
+		}
 		return "loadgen was the bottleneck", true
 	case v.single == nil && rec.Verdict.Status == results.Errors:
 		return cmp.Or(assess.Run(rec).Failure(), r.text), false
@@ -130,6 +143,8 @@ func adviceFor(rec *results.Record, code string) string {
 		return ""
 	case code == coresShared:
 		return "run again with fewer --cores, or on a machine that has more"
+	case code == clientBusy:
+		return assess.BusyAdvice(rec)
 	case cause != nil && cause.Remedy != "" && cause.Kind != results.CauseEvent:
 		return "" // that remedy stands next to its stalls
 	case status == results.ClientBound:

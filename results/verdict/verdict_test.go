@@ -29,6 +29,15 @@ func disturbed(rec *results.Record, share float64) *results.Record {
 	return rec
 }
 
+// saturated returns a closed loop that has kept loadgen busy, and the server for a share of the time.
+func saturated(serverShare float64, pipeline int) *results.Record {
+	rec := run(results.ClientBound, clientBusy)
+	rec.Config.Pipeline = pipeline
+	rec.Totals.AtSaturation, rec.Totals.Seconds = true, 10
+	rec.Nodes = []results.Node{{CPUSeconds: new(10 * serverShare)}}
+	return rec
+}
+
 var noise = assess.Caveat{Range: assess.Range{Kind: assess.Measured}, Code: "noise_range", Cause: assess.ByNoise}
 
 // table returns four latencies, of which the first have a caveat.
@@ -81,7 +90,15 @@ func TestWhatAVerdictSays(t *testing.T) {
 		},
 		"the worst first": {
 			[]System{system("a", run(results.Unsteady, "drift"), nil), system("b", run(results.ClientBound, "client_busy"), nil)},
-			"CLIENT-BOUND for b; UNSTEADY for a\nloadgen was the bottleneck. For a, [drift]. Give loadgen a free CPU or more --threads, or lower the load.",
+			"CLIENT-BOUND for b; UNSTEADY for a\nloadgen was the bottleneck. For a, [drift]. Add --threads where CPUs are free, or lower the load.",
+		},
+		"both at their limit": {
+			[]System{system("a", saturated(0.97, 1), nil), system("b", saturated(0.97, 1), nil)},
+			"CLIENT-BOUND\nloadgen and the server were both at their limit. Add --pipeline 8, which weighs commands more and the network less.",
+		},
+		"only loadgen at its limit": {
+			[]System{system("a", saturated(0.4, 8), nil), system("b", saturated(0.4, 8), nil)},
+			"CLIENT-BOUND\nloadgen was the bottleneck. Add --threads where CPUs are free, or lower the load.",
 		},
 		"one has no result": {[]System{system("a", run(results.Valid), nil), {Name: "b", Failure: "NOPERM"}}, "no result for b\nb: NOPERM"},
 		"a server died": {

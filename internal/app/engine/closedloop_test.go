@@ -31,3 +31,13 @@ func TestThePilotShowsThatConnectionsSuffice(t *testing.T) {
 		}
 	}
 }
+
+func TestAQueueMayBeInALibrary(t *testing.T) {
+	for inDoubt, want := range map[bool]string{false: results.LimitedByServer, true: results.LimitedByServerOrClient} {
+		e := engine{rec: new(results.Record)}
+		step := clients.Step{Connections: 500, Pipeline: 1, PerSec: 2000, Fastest: time.Millisecond, ClientInDoubt: inDoubt}
+		if got := e.limitIn(inMeasurement, step); got != want {
+			t.Errorf("limited by %q, want %q", got, want)
+		}
+	}
+}

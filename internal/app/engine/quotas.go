@@ -20,7 +20,8 @@ const (
 // limitUnderQuota corrects the limit of a phase's closed loop. A throttled server works
 // in bursts, so its latencies may show no queue. Those of a throttled client may feign one.
 func (e *engine) limitUnderQuota(phase, limit string) string {
-	if (limit == results.LimitedByConnections || limit == results.LimitedByEither) && metrics.Throttled(e.rec.Notices, phase) {
+	unproven := []string{results.LimitedByConnections, results.LimitedByEither, results.LimitedByServerOrClient}
+	if slices.Contains(unproven, limit) && metrics.Throttled(e.rec.Notices, phase) {
 		return results.LimitedByServer
 	}
 	if limit != "" && e.quotaUsedUp && e.coordinator == nil {

@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // A pilot is a short closed loop before the runs of an experiment. It begins with the search
@@ -51,7 +52,7 @@ func EqualConnections(pilots []*results.Record) []engine.Common {
 			continue
 		}
 		all[i] = engine.Common{Connections: connections, Refusals: engine.Refusals(pilot.Notices)}
-		if limit := pilot.Totals.LimitedBy; limit == results.LimitedByServer || limit == results.LimitedByClient {
+		if limit := pilot.Totals.LimitedBy; assess.HadQueue(limit) || limit == results.LimitedByClient {
 			all[i].PeakConnections = pilot.Config.Connections
 			all[i].PeakPerSec = pilot.Totals.OpsPerSec
 		}

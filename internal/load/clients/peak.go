@@ -14,6 +14,9 @@ type Step struct {
 	Fastest     time.Duration // the shortest latency
 	ErrorShare  float64
 	ClientBusy  bool // the load generator had no CPU time left
+	// ClientInDoubt says that the driver does not report how busy it was, and that the servers'
+	// CPU time does not show them to be the limit either.
+	ClientInDoubt bool
 }
 
 // Latency returns the mean latency, by Little's law. It is 0 if no request succeeded.

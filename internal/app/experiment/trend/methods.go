@@ -48,7 +48,7 @@ const whyFewConnections = "its peak throughput, and so its rate, was limited by 
 func (s *Series) lackedConnections() func(*results.Record) bool {
 	first := slices.IndexFunc(s.records, func(rec *results.Record) bool { return rec.Probe != nil && rec.Config.StartConnections > 0 })
 	return func(rec *results.Record) bool {
-		if first < 0 || rec.Probe == nil || rec.Config.StartConnections > 0 || rec.Probe.LimitedBy == results.LimitedByServer {
+		if first < 0 || rec.Probe == nil || rec.Config.StartConnections > 0 || assess.HadQueue(rec.Probe.LimitedBy) {
 			return false
 		}
 		searched := s.records[first]
