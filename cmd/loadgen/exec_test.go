@@ -105,7 +105,7 @@ func TestStepsAfterAResharding(t *testing.T) {
 	if !slices.Equal(moves, want) {
 		t.Errorf("the migrations are %q, want %q", moves, want)
 	}
-	expectOutput(t, "report "+filepath.Join(p.dir, "run"), exitOK, `2,000\s+checked\s+keys`) // few of them have moved
+	expectOutput(t, "report --details "+filepath.Join(p.dir, "run"), exitOK, `2,000\s+checked\s+keys`) // few of them have moved
 	if causes := lists.Map(rec.Events, func(e results.Event) int { return e.CausedBy }); !slices.Equal(causes, []int{0, 0, 2, 0, 0, 0, 6}) {
 		t.Errorf("the events have the causes %v", causes)
 	}

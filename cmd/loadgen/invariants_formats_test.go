@@ -69,6 +69,7 @@ func cellsOfCSV(s *simulation) (cells []shownCell) {
 
 // plainLines returns the lines of a text without markup, with a row of a table in each.
 func plainLines(text string) (lines []string) {
+	text = strings.ReplaceAll(text, "</dl>", "\n")
 	text = html.UnescapeString(regexp.MustCompile(`<[^>]*>|[|\\]`).ReplaceAllString(text, " "))
 	for line := range strings.Lines(text) {
 		lines = append(lines, strings.Join(strings.Fields(line), " "))

@@ -111,6 +111,7 @@ func newReport(p *program) *cobra.Command {
 	cmd.Flags().StringVar(&format, "format", output.Table, "")
 	offerFormats(cmd.Flags(), report.AllFormats())
 	cmd.Flags().BoolVar(&files, "files", false, "write all formats as files into the runs' folders, and print only the paths of the pages")
+	cmd.Flags().Bool("details", false, "print all details, also of several runs on a low screen")
 	return cmd
 }
 

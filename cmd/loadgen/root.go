@@ -30,7 +30,7 @@ import (
 const rootExamples = `  loadgen                                  # how fast is a cluster here?
   loadgen redis://HOST:PORT                # how fast is my server or cluster?
   loadgen reference redis://HOST:PORT      # both, side by side
-  loadgen versus local:redis local:valkey  # which is better?
+  loadgen versus local:redis local:valkey -P 8  # which is better?
   loadgen capacity local:redis             # which rate keeps p99 below 2 ms?
   loadgen rehearse redis://HOST --to 4     # what will resharding cost?
   loadgen --replicas 1 --event 'at=3s kill node=0'  # how long is a failover?`

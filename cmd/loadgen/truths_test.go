@@ -87,7 +87,7 @@ var truths = []truth{
 			want: "throughput_ops_per_s=1000|1000|500|500 change_ratio=||0.5|0.5 limited_by= verdict=VALID " +
 				"hit_share=1 errors_share=0 thread_skew_ratio= p99_delivery_us= p99_undisturbed_us="},
 		{line: searchLine + sysA + " " + sysB + " --slo p90<10ms",
-			want: "peak_ops_per_s=1000|500 capacity_ops_per_s=900..1010|450..505 gate_outcome=held"},
+			want: "peak_ops_per_s=1000|500 capacity_ops_per_s=900..1010|450..505 gate_outcome=held verdict=VALID"},
 		{line: searchLine + sysB + " --slo p90<10ms --searches 2 --hold 2s --nodes 2 --during migrate --migrate 2",
 			want: "migrating=false|true searches=2 confidence_share=0.5 notices= capacity_ops_per_s=450..505"},
 	}},
@@ -113,7 +113,7 @@ var truths = []truth{
 				"throughput_ops_per_s=50|50|149|149|99|99|297|297"},
 		{line: searchLine + "-c 2 -P 8 --slo p90<25ms",
 			want: ofA + "name=reference slo=p90<25ms connections=2 pipeline=8 " +
-				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held"},
+				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held verdict=CLIENT-BOUND verdict_reasons=limited_by_connections"},
 		{line: searchLine + "-c 2 -P 8 --slo p90<15ms",
 			want: ofFewKeys + "capacity_ops_per_s=0 gate_outcome=broken"},
 	}},

@@ -43,7 +43,7 @@ A system is a URL, or a local server such as local:redis, and may have flags of
 its own in quotes. Local systems have one node; --nodes sets another number. The
 load is a closed loop with the connections that saturate every system; --rate
 makes it an open loop.`,
-		Example: `  loadgen versus local:redis local:valkey
+		Example: `  loadgen versus local:redis local:valkey --pipeline 8
   loadgen versus local:redis local:valkey -w monitor.log
   loadgen versus local:redis 'local:redis --server-arg "io-threads 4"'
   loadgen versus --name before --name after --gate 'throughput > -3%' \

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/gate"
@@ -158,6 +159,11 @@ func judgeErrors(rec *results.Record) []finding {
 		}
 	}
 	return reasons
+}
+
+// Unsent returns how many of the errors of some runs are requests that were due, but never sent.
+func Unsent(records ...*results.Record) int64 {
+	return lists.SumOf(records, func(rec *results.Record) int64 { return rec.Totals.ErrorKinds[request.Unsent.String()] })
 }
 
 // backlog returns how many requests were still waiting at the end of the load.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
@@ -42,9 +43,13 @@ func (r row) fields() []human.Field {
 		With("bounds", r.bounds()).
 		With("target_rate_ops_per_s", tables.If(counts.RatePerSec > 0, counts.RatePerSec)).
 		With("connections", counts.Connections)
-	product := human.Text("product", strings.ToLower(rec.Target.Product)).With("version", rec.Target.Version)
+	version := rec.Target.Version
+	if rec.Target.Product == product.Reference {
+		version = tables.Build(rec.Target, rec.Environment)
+	}
+	server := human.Text("product", strings.ToLower(rec.Target.Product)).With("version", version)
 	command := output.Flatten(operationColumns, &r.Operation).Fields()
-	return slices.Concat(run.Fields, command, system.Fields, sent.FirstFields(rec), product.Fields, r.system.Fields, sent.TrailingFields(rec))
+	return slices.Concat(run.Fields, command, system.Fields, sent.FirstFields(rec), server.Fields, r.system.Fields, sent.TrailingFields(rec))
 }
 
 // bounds names the columns that the table marks with ≥.

@@ -87,7 +87,11 @@ func changesText(a results.TimeAccount) string {
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(a.Errors)) {
-		parts = append(parts, human.Counted(a.Errors[kind], kind+" error"))
+		noun := " error"
+		if slices.Contains(redirectKinds, kind) {
+			noun = " redirect"
+		}
+		parts = append(parts, human.Counted(a.Errors[kind], kind+noun))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -105,11 +105,7 @@ func (h *headline) named() *compare.Comparison {
 // comparisonDocument returns the comparison as text and tables. The headline, the
 // conclusions and the outcomes of the gates come first.
 func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Document {
-	names := lists.Map(c.Sides, func(s compare.Summary) string { return s.Name })
-	doc := &human.Document{Title: fmt.Sprintf("%s against %s, %s", human.Enumerate(names[1:], "and"), names[0], c.Workload)}
-	if len(c.Against) == 0 {
-		doc.Title = names[0] + ", " + c.Workload
-	}
+	doc := &human.Document{Title: sidesTitle(c) + ", " + c.Workload}
 	if len(c.Gates) > 0 {
 		doc.Title = fmt.Sprintf("Gates %s: %s", gate.Word(gate.Worst(c.Gates)), doc.Title)
 	}
@@ -119,8 +115,7 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 	doc.Commands = tables.Commands(records...)
 	news, repeats := h.splitNotices(comparisonNotices(c))
 	doc.Notices = news
-	conclusions := human.Section{ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: h.conclusions(c)}
-	doc.Sections = append(h.sections(o.Width, whole), h.hints(), conclusions, h.gatesSection(c.Gates), h.iterationsSection(), h.outcomesSection())
+	doc.Sections = append(h.withConclusions(c, o.Width, whole), h.gatesSection(c.Gates), h.iterationsSection(), h.outcomesSection())
 	doc.Sections = append(doc.Sections, departuresOfSides(c, false)...)
 	doc.Sections = append(doc.Sections, h.byCommand(human.Answer)...)
 	if len(c.Against) == 0 {
@@ -141,6 +136,15 @@ func comparisonDocument(c *compare.Comparison, h *headline, o Options) *human.Do
 		doc.Sections = append(doc.Sections, human.Section{Only: human.OnTerminal, Notes: human.Say("Runs and comparison: " + o.Path)})
 	}
 	return doc
+}
+
+// sidesTitle names the sides of a comparison.
+func sidesTitle(c *compare.Comparison) string {
+	names := lists.Map(c.Sides, func(s compare.Summary) string { return s.Name })
+	if len(c.Against) == 0 {
+		return names[0]
+	}
+	return human.Enumerate(names[1:], "and") + " against " + names[0]
 }
 
 // verdictsText returns the number of runs with each verdict, the best first.

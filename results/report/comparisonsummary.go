@@ -13,7 +13,7 @@ import (
 )
 
 // ComparisonSummary writes what a person needs right after a comparison, on one
-// screen: the verdict, the main figures of all sides in one table, the conclusions, the gates,
+// screen: the verdict, the conclusions, the main figures of all sides in one table, the gates,
 // and the warnings that cast doubt on them. Comparison writes everything.
 func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	if o.Width <= 0 || o.Width > summaryWidth {
@@ -41,7 +41,7 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	})
 	return writeScreen(w, warnings, o, func(room squeeze) *human.Document {
 		table := h.within(room)
-		answer := append(table.sections(o.Width, room), h.hints(), human.Section{Gap: true, Notes: conclusions}, table.gatesSection(c.Gates))
+		answer := append(table.withConclusions(c, o.Width, room), table.gatesSection(c.Gates))
 		sections := slices.Concat(answer, departuresOfSides(c, true), []human.Section{among})
 		if room < withoutByCommand {
 			sections = append(sections, table.byCommand(human.Body)...)
@@ -49,6 +49,10 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 		if room < withoutCommands {
 			sections = append(sections, table.outcomesSection())
 		}
-		return &human.Document{Sections: sections, Closing: closing}
+		doc := &human.Document{Sections: sections, Closing: closing}
+		if len(c.Against) > 0 && room < withoutCommands { // the table's head has the names too
+			doc.Title = sidesTitle(c)
+		}
+		return doc
 	})
 }

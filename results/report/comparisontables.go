@@ -97,7 +97,8 @@ func (h *headline) sideSummary(index int) []human.Field {
 	if index > 0 {
 		change = c.Against[index-1].Primary()
 	}
-	row := tables.SystemCell("", tables.Origin(own.records...).Time, side.Target, productOf(side)).
+	build := tables.Build(own.first().Target, own.first().Environment)
+	row := tables.SystemCell("", tables.Origin(own.records...).Time, side.Target, productOf(side), build).
 		With("name", side.Name).With("workload", c.Workload).With("runs", side.Runs).With("metric", c.Primary).
 		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
 		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("max_us", tables.If(side.MaxUS > 0, side.MaxUS)).

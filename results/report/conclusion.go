@@ -65,21 +65,41 @@ func whyMisleading(change compare.Change, a, b *results.Record) string {
 		if x, y := sent.KeysPerRequest(a), sent.KeysPerRequest(b); max(x/y, y/x) > compare.LeastDifference {
 			return fmt.Sprintf("the loads name %.4g against %.4g keys a request", y, x)
 		}
-	case unit != gate.Bytes || change.Primary:
+	case unit != gate.Bytes:
+	case change.Primary:
+		if change.Metric == "memory.key" && a.Target.Product != b.Target.Product && mayBeFixedCosts(change, a, b) {
+			return fixedCostsNote
+		}
 	case change.Metric == "memory" || !knowsKeyMemory(a) || !knowsKeyMemory(b):
 		return "it includes the empty process"
 	case clientsAndPipeline(a) != clientsAndPipeline(b):
 		return "it includes the buffers of other connections or pipelines"
 	case sent.MayGrowWithSpeed(a) || sent.MayGrowWithSpeed(b):
 		return "the faster system may have been sent more data"
-	case math.Abs(gainedPerNode(a)*(change.Ratio-1)) < idleGrowthBytes:
-		return "with so few --keys, buffers may explain it"
+	case mayBeFixedCosts(change, a, b):
+		return fixedCostsNote
 	}
 	return ""
 }
 
+const fixedCostsNote = "fixed costs may explain the difference; more --keys would tell"
+
 // idleGrowthBytes is about how much a server grows under load without any key.
 const idleGrowthBytes = 800e3
+
+// mayBeFixedCosts reports whether a difference in memory is within what two servers gain without any key.
+// The fixed costs of one product cancel out. Those of Valkey's process are 0.5 MB below those of Redis,
+// and those of Dragonfly's 5 MB above, with one thread.
+func mayBeFixedCosts(change compare.Change, a, b *results.Record) bool {
+	unequalBytes := 2 * idleGrowthBytes
+	switch products := []string{a.Target.Product, b.Target.Product}; {
+	case products[0] == products[1] || !a.Target.Launched || !b.Target.Launched:
+		unequalBytes = idleGrowthBytes
+	case slices.Contains(products, "dragonfly"):
+		unequalBytes = 10 * idleGrowthBytes
+	}
+	return math.Abs(gainedPerNode(a)*(change.Ratio-1)) < unequalBytes
+}
 
 func gainedPerNode(rec *results.Record) float64 {
 	return lists.SumOf(rec.Nodes, func(n results.Node) float64 { return float64(orZero(n.Growth).Bytes) }) / float64(len(rec.Nodes))
@@ -135,6 +155,20 @@ func isSingleRuns(c *compare.Comparison) bool {
 	return !slices.ContainsFunc(c.Sides, func(s compare.Summary) bool { return s.Runs > 1 })
 }
 
+// withConclusions returns the sections of the headline, the hints and the conclusions. Those stand below
+// the verdict. Single runs have none, but advice that follows the table.
+func (h *headline) withConclusions(c *compare.Comparison, width int, room squeeze) []human.Section {
+	sections := append(h.sections(width, room), h.hints())
+	s := human.Section{ID: tables.ConclusionID, Role: human.Answer, Gap: true, Notes: h.conclusions(c)}
+	if len(s.Notes) == 0 || isSingleRuns(c) {
+		return append(sections, s)
+	}
+	table := slices.IndexFunc(sections, func(s human.Section) bool { return s.ID == tables.HeadlineID })
+	s.Gap = false
+	sections[table].Gap = true
+	return slices.Insert(sections, table, s)
+}
+
 // conclusions returns the conclusion for each side other than the base.
 func (h *headline) conclusions(c *compare.Comparison) []human.Line {
 	if len(c.Against) > 0 && isSingleRuns(c) {
@@ -143,7 +177,7 @@ func (h *headline) conclusions(c *compare.Comparison) []human.Line {
 	return lists.Map(c.Against, func(p compare.Pair) human.Line { return h.conclusion(worded(c, p)) })
 }
 
-// conclusion returns what a pair's runs show, and what they cannot show.
+// conclusion says in one sentence what a pair's runs show, and what they cannot show. It begins with the primary metric.
 func (h *headline) conclusion(p *compare.Pair) human.Line {
 	primary := p.Primary()
 	title := h.titleOf(primary.Metric)
@@ -151,19 +185,26 @@ func (h *headline) conclusion(p *compare.Pair) human.Line {
 	case primary.Outcome == compare.NoClaim && p.Claim != "":
 		return human.Line{Text: fmt.Sprintf("Nothing can be said of %s against %s: %s.", p.Other, p.Base, p.Claim)}
 	case primary.Outcome == compare.TooFew:
-		return human.Line{Text: fmt.Sprintf("Too few runs to tell %s from %s: at least %d of each are needed. The %s is %s, which may be chance.",
-			p.Other, p.Base, compare.MinRuns, title, changeText(primary.Ratio))}
+		return human.Line{Text: fmt.Sprintf("Too few runs to tell %s from %s: %s (%s) needs at least %d of each.",
+			p.Other, p.Base, title, changeText(primary.Ratio), compare.MinRuns)}
+	}
+	lead, pair := "No difference shown", fmt.Sprintf("between %s and %s", p.Other, p.Base)
+	if primary.Outcome == compare.NoClaim || primary.Outcome == compare.NotMeasured {
+		lead, pair = "No conclusion", fmt.Sprintf("about %s against %s", p.Other, p.Base)
 	}
 	all := h.differences(p)
-	primaryText := undecidedText(title, primary)
-	open := primary.Outcome == compare.NoClaim || primary.Outcome == compare.NotMeasured
-	switch {
-	case len(all) > 0:
-	case open:
-		return human.Line{Text: fmt.Sprintf("No conclusion about %s against %s in %s.", p.Other, p.Base, primaryText)}
-	default:
-		return human.Line{Text: fmt.Sprintf("No difference shown between %s and %s. %s.", p.Other, p.Base, upperFirst(primaryText))}
+	if len(all) == 0 {
+		return human.Line{Text: fmt.Sprintf("%s %s in %s: %s.", lead, pair, title, h.undecidedText(primary))}
 	}
+	line := h.differencesLine(p, all)
+	if !slices.Contains(all, primary) {
+		line.Text = fmt.Sprintf("%s in %s (%s); %s", lead, title, h.undecidedText(primary), line.Text)
+	}
+	return line
+}
+
+// differencesLine says in which metrics the other side of a pair is better or worse.
+func (h *headline) differencesLine(p *compare.Pair, all []*compare.Change) human.Line {
 	by := map[string][]string{}
 	for _, change := range all {
 		by[change.Outcome] = append(by[change.Outcome], fmt.Sprintf("%s (%s)", h.titleOf(change.Metric), changeText(change.Ratio)))
@@ -179,35 +220,49 @@ func (h *headline) conclusion(p *compare.Pair) human.Line {
 		line.Tone = human.Fair
 	}
 	line.Text += "."
-	if !slices.Contains(all, primary) {
-		lead := "No difference shown"
-		if open {
-			lead = "No conclusion"
-		}
-		sentences := []string{line.Text, fmt.Sprintf("%s in %s.", lead, primaryText)}
-		if strings.HasPrefix(all[0].Metric, "memory") { // speed does not differ, which is what most users asked
-			slices.Reverse(sentences)
-		}
-		line.Text = strings.Join(sentences, " ")
-	}
 	return line
 }
 
 // undecidedText describes a change that is neither better nor worse.
-func undecidedText(title string, change *compare.Change) string {
-	text := title + ": " + changeText(change.Ratio)
-	switch change.Outcome {
-	case compare.NotMeasured:
-		return title + ": " + change.Note
-	case compare.NoClaim:
-		return text + ", but " + change.Note
-	case compare.Negligible:
+func (h *headline) undecidedText(change *compare.Change) string {
+	text := changeText(change.Ratio)
+	switch {
+	case change.Outcome == compare.NotMeasured, change.Note == fixedCostsNote:
+		return h.withoutVerdict(change, "%s has left only bounds", change.Note)
+	case change.Outcome == compare.NoClaim:
+		return text + h.withoutVerdict(change, ", which %s can explain", ", but "+change.Note)
+	case change.Outcome == compare.Negligible:
 		return text + ", which two processes of one program may differ by"
 	}
 	if pooled := change.Pooled; pooled != nil && max(*pooled/change.Ratio, change.Ratio / *pooled) >= assess.StallFactor {
 		return fmt.Sprintf("%s in the typical run, but %s over all requests", text, changeText(*pooled))
 	}
 	return text + ", which may be chance"
+}
+
+// causeNames names the causes that the verdict has described.
+var causeNames = map[string]string{
+	assess.ByNoise:   "the noise",
+	assess.ByLoadgen: "loadgen's limit",
+	assess.ByBacklog: "the backlog",
+	assess.ByShared:  "the sharing of CPUs",
+}
+
+// withoutVerdict fills a format with the name of a cause, if the note of a change only quotes what the
+// verdict says of that. Otherwise it returns the whole text.
+func (h *headline) withoutVerdict(change *compare.Change, format, whole string) string {
+	if strings.HasSuffix(change.Note, " are "+results.ClientBound) {
+		return fmt.Sprintf(format, causeNames[assess.ByLoadgen])
+	}
+	for _, c := range h.columns {
+		for _, caveat := range c.figure(change.Metric).Caveats {
+			_, says := h.verdict.Says(caveat)
+			if name := causeNames[caveat.Cause]; says && name != "" && strings.Contains(change.Note, caveat.Text) {
+				return fmt.Sprintf(format, name)
+			}
+		}
+	}
+	return whole
 }
 
 // referenceProduct is the product of the reference server in records. Its version is

@@ -44,7 +44,7 @@ func TestConclusionSpeaksOnlyOfRows(t *testing.T) {
 		says     string
 		hasRow   bool // for the service p99.9
 	}{
-		"worse":                   {10_000, slowTail, "in service p99.9 (+100 %). No difference shown in p99 latency", true},
+		"worse":                   {10_000, slowTail, "in p99 latency (0 %, which may be chance); b is WORSE than a in service p99.9 (+100 %).", true},
 		"too few":                 {9_000, slowTail, "No difference shown between", false},
 		"better":                  {10_000, func(t *results.Totals) { t.Service.P999 /= 2 }, "No difference shown between", false},
 		"too few for the primary": {500, func(t *results.Totals) { t.Response.P99 *= 2 }, "+100 %, but 500 requests a run are too few", false},
@@ -137,6 +137,31 @@ func TestConclusionOnMemory(t *testing.T) {
 		err := Comparison(&sheet, "csv-table", c, Options{})
 		if err != nil || !strings.Contains(sheet.String(), ",memory_bytes") || c.Against[0].Change("memory").Outcome != compare.Worse {
 			t.Errorf("%s: programs have lost the resident memory: %v\n%s", name, err, &sheet)
+		}
+	}
+}
+
+// The keys of a take 6 MB on each node.
+func TestFixedCostsOfAnotherProductAreNoMemoryOfKeys(t *testing.T) {
+	const set = `{"command": "SET"}`
+	for _, test := range []struct {
+		product  string
+		keyBytes int64
+		judged   bool
+	}{{"redis", 360, true}, {"valkey", 360, false}, {"valkey", 600, true}, {"dragonfly", 600, false}, {"dragonfly", 900, true}} {
+		c := closedLoops(t, "throughput", test.keyBytes, set, set)
+		for i, product := range []string{"redis", test.product} {
+			for _, rec := range c.Sides[i].Records() {
+				rec.Target.Product, rec.Target.Launched = product, true
+			}
+		}
+		var screen strings.Builder
+		if err := ComparisonSummary(&screen, c, Options{}); err != nil {
+			t.Fatal(err)
+		}
+		hasPercentage := regexp.MustCompile(`(?m)^ [a-z ]*per key .*%`).MatchString(screen.String())
+		if advises := strings.Contains(screen.String(), "more --keys would tell"); hasPercentage != test.judged || advises == test.judged {
+			t.Errorf("%+v:\n%s", test, &screen)
 		}
 	}
 }

@@ -91,11 +91,8 @@ func DiagnosisSections(d *results.Diagnosis) []Section {
 		causes.Lead = append(causes.Lead, human.Item(text))
 	}
 	causes.Lead = atMost(maxCauses, causes.Lead, "cause")
-	switch {
-	case d.Unexplained != "":
+	if d.Unexplained != "" {
 		causes.Lead = append(causes.Lead, human.Item("no cause was found for "+d.Unexplained))
-	case len(d.Causes) == 0:
-		causes.Lead = append(causes.Lead, human.Remark("No long stall, and no cause."))
 	}
 	if len(d.NotRead) > 0 {
 		causes.Notes = append(causes.Notes, human.Remark("Could not be read: "+strings.Join(d.NotRead, "; ")+"."))

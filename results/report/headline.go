@@ -227,6 +227,9 @@ func (h *headline) figureCell(c *column, metric string) cell {
 	if c.against != nil {
 		shown.change = c.against.Change(metric)
 	}
+	if orZero(shown.change).Note == fixedCostsNote && !shown.change.Primary && !h.inSheet { // otherwise the conclusion says so
+		h.qualify(&shown, "fixed_costs", fixedCostsNote)
+	}
 	if c.side != nil {
 		shown.interval = orZero(c.side.Figure(metric)).Interval
 	}

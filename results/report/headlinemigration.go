@@ -121,9 +121,12 @@ func (h *headline) redirectsRow() row {
 	return r
 }
 
+// redirectKinds holds the error replies after which a client sends its request again.
+var redirectKinds = []string{"MOVED", "ASK", "TRYAGAIN"}
+
 // redirectKinds counts the redirects of each kind. Its text has those that occurred.
 func (c *column) redirectKinds() (kinds cell) {
-	for _, kind := range []string{"MOVED", "ASK", "TRYAGAIN"} {
+	for _, kind := range redirectKinds {
 		f, text := c.figure("redirects."+strings.ToLower(kind)), ""
 		if f.Value > 0 {
 			text = f.String() + " " + kind

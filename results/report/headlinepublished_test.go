@@ -15,7 +15,7 @@ func TestPublishedFiguresAreShownAndNotJudged(t *testing.T) {
 		rec.Operations[1].Response = spread(10_000, 20_000)
 	}
 	for format, want := range map[string]string{
-		FormatTable:    `(?s)measured for 10.0 s.*p99.9 latency.*max latency.*mean latency.*No difference shown between.*SET, b[^\n]* 20.0 ms`,
+		FormatTable:    `(?s)measured for 10.0 s.*No difference shown between.*p99.9 latency.*max latency.*mean latency.*SET, b[^\n]* 20.0 ms`,
 		FormatMarkdown: `(?s)\| SET +\| b[^\n]* 20.0.ms.*<summary>Details`,
 		FormatOps:      `,SET,.*,20000,.*,"?b `,
 		"csv-table":    `,footnotes,p999_us,mean_us,pipeline,keys,value_bytes,mix,busiest_cpus,max_us\n`,

@@ -32,13 +32,17 @@ func (h *headline) allRows() []row {
 		methodFirst, h.words("system", "product", systemText), h.ownRow("load", workloadTraits), h.optionsRow(), h.ownRow("CPUs", cpuTraits),
 		h.figures("downtime"), h.figures("detection").indented(),
 	}
-	rows = append(rows, h.throughputRows()...)
-	rows = append(rows, h.latencyRow("p50"), h.latencyRow("p99").as(mainRow), h.rateRow())
-	rows = append(rows, h.iterationRows()...)
-	rows = append(rows,
+	load := slices.Concat(h.throughputRows(), []row{h.latencyRow("p50"), h.latencyRow("p99").as(mainRow), h.rateRow()}, h.iterationRows())
+	move := []row{
 		h.migrationRow(), medianOf, method, h.counts("  moved", movedCell), h.figuresIf("migration.rate", isDetailed).indented(), h.redirectsRow(),
 		h.figuresIf("pause", func(c *column) bool { return !h.isOneRun() && hasMigration(c) }).indented(),
-		h.figuresIf("during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }))
+	}
+	if h.hasRemarks() && h.isAboutMigration() {
+		rows = slices.Concat(rows, move, load)
+	} else {
+		rows = slices.Concat(rows, load, move)
+	}
+	rows = append(rows, h.figuresIf("during.throughput", func(c *column) bool { return h.dividesThroughput() && hasOwnRate(c) }))
 	rows = slices.Concat(rows, h.duringRows("during."), h.duringRows("during.iteration."))
 	rows = append(rows, h.nodeCPURow("during.source.cpu"), h.nodeCPURow("during.destination.cpu"), h.sourceMemoryRow())
 	rows = append(rows, h.eachMigrationRows()...)
@@ -66,7 +70,7 @@ func (h *headline) allRows() []row {
 			rows = append(rows, h.furtherRow(m.Name).as(worseRow))
 		}
 	}
-	return append(h.withTail(h.withPublished(rows)), h.counts("errors", errorsCell), h.lostRow(),
+	return append(h.withTail(h.withPublished(rows)), h.counts("errors", errorsCell), h.unsentRow(), h.lostRow(),
 		h.counts("verdict", h.verdictCell).as(verdictRow), h.words("gates", "gates", gatesText))
 }
 
@@ -342,6 +346,14 @@ func movedOthersKeys(rec *results.Record) bool {
 
 func errorsCell(c *column) cell {
 	return cell{text: human.Count(c.counts.Errors), values: []human.Field{valueOf("errors", c.counts.Errors)}}
+}
+
+// unsentRow says how many of the errors are requests that no server got, if there are any. CSV has no column for it.
+func (h *headline) unsentRow() row {
+	if h.inSheet || assess.Unsent(h.records()...) == 0 {
+		return row{}
+	}
+	return h.counts("  never sent", func(c *column) cell { return cell{text: human.Count(assess.Unsent(c.records...))} })
 }
 
 // verdictCell returns the verdict, with a footnote on what it could not check.

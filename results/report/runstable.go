@@ -20,7 +20,7 @@ func runsTable(records []*results.Record) *human.Table {
 		totals := rec.Totals
 		assessed := assess.Run(rec)
 		impact := assessed.Impact()
-		row := tables.SystemCell("", rec.Started, rec.Config.Target, tables.Product(rec.Target)).
+		row := tables.SystemCell("", rec.Started, rec.Config.Target, tables.Product(rec.Target), tables.Build(rec.Target, rec.Environment)).
 			With("workload", rec.Name).With("runs", 1).With("duration_s", totals.Window()).With("requests", totals.Requests).
 			With("target_rate_ops_per_s", tables.If(hasTargetRate(rec), orZero(rec.Pacing).OfferedPerSec)).
 			With("throughput_ops_per_s", tables.If(totals.Requests > 0 && rec.Verdict.NoClaim == "", totals.OpsPerSec)).

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -174,6 +175,22 @@ func TestSummaryOfExpectedErrors(t *testing.T) {
 	text := summary(t, rec, Options{})
 	if !strings.Contains(text, "Verdict: VALID\n  The measurement is sound: the errors come") || !strings.Contains(text, "Errors: 100,") {
 		t.Errorf("want the expected errors to be mentioned; got:\n%s", text)
+	}
+}
+
+func TestUnsentRequestsAreNamedApart(t *testing.T) {
+	withUnsent := func(t *results.Totals) {
+		t.Errors, t.ErrorKinds = 357, map[string]int64{"unsent": 356, "cut-off": 1}
+	}
+	rec := migrated()
+	withUnsent(&rec.Totals)
+	if text := summary(t, rec, Options{}); !strings.Contains(text, "(1 cut-off; 356 never sent)") {
+		t.Errorf("a run:\n%s", text)
+	}
+	var screen strings.Builder
+	err := ComparisonSummary(&screen, againstChanged(t, 10_000, withUnsent), Options{})
+	if err != nil || !regexp.MustCompile(`errors +0 +1,785\n +never sent +0 +1,780\n`).MatchString(screen.String()) {
+		t.Errorf("a comparison: %v\n%s", err, &screen)
 	}
 }
 

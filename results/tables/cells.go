@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -16,14 +18,26 @@ import (
 )
 
 // SystemCell returns the first cell of a summary's row, with the columns that all of them
-// begin with. product includes the version, as Product returns it.
-func SystemCell(text string, began time.Time, target, product string) human.Cell {
-	version := ""
-	if i := strings.LastIndex(product, " "); i >= 0 {
-		version = product[i+1:]
-		product = product[:i]
+// begin with. stored is the product with its version, as Product returns it. The built-in server
+// gets its build in place of the version that it imitates.
+func SystemCell(text string, began time.Time, target, stored, build string) human.Cell {
+	name, version := stored, ""
+	if i := strings.LastIndex(stored, " "); i >= 0 {
+		name, version = stored[:i], stored[i+1:]
 	}
-	return human.Shown(text).With("time", began).With("target", target).With("product", strings.ToLower(product)).With("version", version)
+	if name == product.Reference {
+		version = build
+	}
+	return human.Shown(text).With("time", began).With("target", target).With("product", strings.ToLower(name)).With("version", version)
+}
+
+// Build returns the version of slotbench whose built-in server a run has measured, or "". A local
+// server is part of loadgen, so older records tell that too.
+func Build(t results.Target, env results.Environment) string {
+	if t.Product == product.Reference && t.Launched {
+		return cmp.Or(t.Build, env.Tool)
+	}
+	return t.Build
 }
 
 // Product returns the product of a target with its version, as experiments store it.

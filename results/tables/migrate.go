@@ -114,7 +114,8 @@ type Move struct {
 	Tool    string      `json:"tool"`
 	Notices notice.List `json:"notices"`
 
-	duringAtLeast bool // P99DuringUS is a lower bound
+	build         string // see Build
+	duringAtLeast bool   // P99DuringUS is a lower bound
 }
 
 // FillRuns sets a move from one or more runs, and the assessed figures of all of them together.
@@ -122,6 +123,7 @@ func (m *Move) FillRuns(records []*results.Record, figure func(metric string) as
 	m.fill(records, figure)
 	m.Started = records[0].Started
 	m.Tool = records[0].Environment.Tool
+	m.build = Build(records[0].Target, records[0].Environment)
 	m.Notices = notice.Merge(lists.Map(records, (*results.Record).AllNotices)...)
 	m.duringAtLeast = figure("during.p99").Kind == assess.AtLeast
 }
@@ -150,7 +152,7 @@ func MigrationTable(moves []Move) *human.Table {
 		if !m.moved() {
 			verdict.Text = "FAILED"
 		}
-		cells := []human.Cell{SystemCell(m.Target, m.Started, m.Target, m.Product), human.Text("method", m.Strategy), human.Value("keys", m.Keys, human.Count)}
+		cells := []human.Cell{SystemCell(m.Target, m.Started, m.Target, m.Product, m.build), human.Text("method", m.Strategy), human.Value("keys", m.Keys, human.Count)}
 		t.Put(slices.Concat(cells, m.figureCells(), []human.Cell{verdict})...)
 	}
 	return t

@@ -33,7 +33,7 @@ func (all *OperatingCosts) tasksSection() human.Section {
 	t := human.NewTable("task", "system", "commands", "time", "p99 before", "during", "errors", "no service", "lost").Texts(1).Named(human.Summary)
 	mixed := slices.ContainsFunc(all.Tasks, func(r OperatorTask) bool { return r.Method() == "atomic" })
 	for i, r := range all.Tasks {
-		task := SystemCell(r.Task, all.Started, r.Target, r.Product)
+		task := SystemCell(r.Task, all.Started, r.Target, r.Product, all.Tool) // its systems are local
 		if i > 0 && r.Task == all.Tasks[i-1].Task {
 			task.Text = ""
 		}

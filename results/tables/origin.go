@@ -1,12 +1,12 @@
 package tables
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -24,13 +24,23 @@ func Origin(records ...*results.Record) human.Origin {
 	}
 }
 
-// Subject names a target with its product, as far as they are known.
-func Subject(target, product string) string {
-	product = ProductName(product)
-	if target == "" || product == "" || product == target {
-		return cmp.Or(target, product)
+// Subject names a target by its stored product, as the heads of tables do. The address of an existing one follows.
+func Subject(target, stored string) string {
+	name, version, _ := strings.Cut(stored, " ")
+	shown := productName(name, version)
+	switch {
+	case name == "":
+		return target
+	case name == product.Reference:
+		shown = BuiltIn
 	}
-	return target + " (" + product + ")"
+	if target == "" || strings.HasPrefix(target, "local:") {
+		return shown
+	}
+	if strings.Contains(target, "://") {
+		return shown + " (" + strings.TrimPrefix(target, "redis://") + ")"
+	}
+	return target + " (" + shown + ")"
 }
 
 // Distinct lists the first few different texts that are not empty.

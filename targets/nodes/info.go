@@ -91,6 +91,9 @@ func (n *Nodes) Describe(ctx context.Context) (targets.Description, error) {
 	}
 	d := targets.Description{Mode: "standalone", Bypassed: n.options.Bypassed}
 	d.Product, d.Version = info.Product()
+	if d.Product == product.Reference {
+		d.Build = info["redis_build_id"]
+	}
 	if d.Settings, err = n.Settings(ctx); err != nil {
 		return targets.Description{}, err
 	}

@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/live"
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
@@ -131,7 +132,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 
 func (s *System) measure(ctx context.Context, runner *experiment.Runner) (Record, error) {
 	record := Record{System: s.Name}
-	s.search.Tell = func(t results.CapacityTrial) { runner.Progress.Say("%s", trialLine(t, s.search.Hold)) }
+	s.search.Tell = func(t results.CapacityTrial) { tellTrial(runner.Progress, t, s.search.Hold) }
 	var runs []compare.Run
 	err := s.setup.WithSession(ctx, runner.Folder, func(session *engine.Session) (err error) {
 		runs = append(runs, compare.Run{Record: session.Record()})
@@ -146,6 +147,19 @@ func (s *System) measure(ctx context.Context, runner *experiment.Runner) (Record
 	record.Notices = compare.RunNotices([]compare.Side{{Name: s.Name, Runs: runs}})
 	record.Warnings = record.Notices.Texts()
 	return record, err
+}
+
+// tellTrial gives a log a line for a trial that has ended. A terminal has it in the live line, so that the answer begins its screen.
+func tellTrial(progress run.Progress, t results.CapacityTrial, hold time.Duration) {
+	if progress.IsLog() {
+		progress.Say("%s", trialLine(t, hold))
+		return
+	}
+	outcome := "missed"
+	if t.Passed {
+		outcome = "met"
+	}
+	progress.BeginRun(live.Series{Count: fmt.Sprintf("SLO %s at %s", outcome, human.Ops(t.RatePerSec))})
 }
 
 // trialLine describes a trial that has ended.

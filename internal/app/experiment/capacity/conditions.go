@@ -19,6 +19,7 @@ func (s *Record) asRun() *results.Record {
 		Config:      s.Config,
 		Environment: s.Environment,
 		Target:      s.Target,
+		Nodes:       make([]results.Node, s.Primaries),
 	}
 	switch {
 	case s.RecordedPerSec > 0: // the commands and keys were those of the recording
@@ -34,23 +35,24 @@ func (r *Report) asRuns() []*results.Record {
 	return lists.Map(r.Systems, func(s Record) *results.Record { return s.asRun() })
 }
 
-// conditionsSection says what the trials sent, and on which CPUs. The answer has the clients and the rate.
+// conditionsSection says what the trials sent, and on which CPUs.
 func (r *Report) conditionsSection() human.Section {
-	load := r.conditions("Load", sent.Traits(sent.Load&^(sent.Clients|sent.Pace)))
-	cpus := r.conditions("CPUs", []sent.Trait{tables.CPUs, placement})
-	return human.Section{Layout: human.Aside, Lead: human.Say(append(load, cpus...)...)}
+	runs := r.asRuns()
+	clients := func(rec *results.Record) string { return r.Systems[slices.Index(runs, rec)].clientsText() }
+	load := r.conditions("Load", runs, append(sent.Traits(sent.Load&^(sent.Clients|sent.Pace)), clients))
+	cpus := r.conditions("CPUs", runs, []sent.Trait{tables.CPUs, placement})
+	return human.Section{ID: tables.ConditionsID, Role: human.Answer, Layout: human.Aside, Lead: human.Say(append(load, cpus...)...)}
 }
 
-// conditions returns a line with the traits that all systems share, and one for each system that has others.
-func (r *Report) conditions(label string, traits []sent.Trait) (lines []string) {
-	runs := r.asRuns()
+// conditions returns a line with the traits that the runs of all systems share, and one for each system that has others.
+func (r *Report) conditions(label string, runs []*results.Record, traits []sent.Trait) (lines []string) {
 	if shared := sent.Shared(traits, runs...); shared != "" {
 		lines = append(lines, label+": "+shared)
 	}
 	differing := sent.Differing(traits, runs...)
-	for i, rec := range runs {
-		if own := sent.Shared(differing, rec); own != "" {
-			lines = append(lines, label+" of "+r.Systems[i].name()+": "+own)
+	for i, name := range r.names() {
+		if own := sent.Shared(differing, runs[i]); own != "" {
+			lines = append(lines, label+" of "+name+": "+own)
 		}
 	}
 	return lines

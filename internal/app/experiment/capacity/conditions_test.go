@@ -15,7 +15,7 @@ func TestEachSystemHasItsLoad(t *testing.T) {
 	large.Config = results.Config{Connections: 2, Keys: 200, ValueBytes: 900, FillMisses: true}
 	r := &Report{Systems: []Record{small, large}, several: true}
 	for format, parts := range map[string][]string{
-		"markdown":    {"Load: 200 keys\n", "Load of small: values of 100 B\n", "Load of large: values of 900 B, misses are filled\n"},
+		"markdown":    {"Load: 200 keys, 2 clients, pipeline 1\n", "Load of small: values of 100 B\n", "Load of large: values of 900 B, misses are filled\n"},
 		"csv-summary": {",notices,keys,value_bytes,mix,", ",200,100,,0,0,false,", ",200,900,,0,0,true,"},
 	} {
 		var out strings.Builder

@@ -9,11 +9,12 @@ import (
 
 	"slotbench/internal/app/experiment/capacity/search"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/heads"
 	"slotbench/results/report"
 	"slotbench/results/tables"
 )
@@ -35,93 +36,64 @@ type curve struct {
 
 func (s *Record) name() string { return cmp.Or(s.System, s.Config.Target, "the system") }
 
+// names returns the name of each system for people, as the reports of runs have it.
+func (r *Report) names() []string {
+	typed := lists.Map(r.Systems, func(s Record) string { return s.name() })
+	return lists.Map(heads.OfSides(typed, r.asRuns()), heads.Head.String)
+}
+
 // Document implements experiment.Content.
-func (r *Report) Document() *human.Document {
-	first := r.Systems[0]
+func (r *Report) Document() *human.Document { return r.document(output.View{}) }
+
+func (r *Report) document(view output.View) *human.Document {
+	first, names := r.Systems[0], r.names()
 	objectives, _ := search.ParseObjectives(first.Objective) // a record without one gets no line for it
 	limited := lists.Map(objectives, func(o search.Objective) string { return o.Metric })
 	all := slices.Concat(drawnMetrics, limited)
 	slices.Sort(all)
 	curves := r.curves()
-	chart := latencyChart("latency against load", curves, slices.Compact(all), objectives)
+	chart := latencyChart("latency against load", curves, slices.Compact(all), objectives, view)
 
-	doc := &human.Document{Title: fmt.Sprintf("capacity for %s, workload %s", first.Objective, first.Name)}
-	var answer human.Section
-	for _, s := range r.Systems {
-		answer.Lead = append(answer.Lead, s.answer()...)
-	}
+	doc := &human.Document{Title: fmt.Sprintf("%s, workload %s, capacity for %s", human.Enumerate(names, "and"), first.Name, first.Objective)}
 	var charts, more human.Section
 	switch {
 	case len(curves) == 1:
 		charts.Charts = []human.Chart{chart}
 	case len(curves) > 1 && len(limited) > 0: // all their lines together would crowd a terminal
-		charts.Charts = []human.Chart{latencyChart(limited[0]+" against load", curves, limited[:1], objectives[:1])}
+		charts.Charts = []human.Chart{latencyChart(limited[0]+" against load", curves, limited[:1], objectives[:1], view)}
 		more = human.Section{Only: human.OffTerminal, Title: "All percentiles", Charts: []human.Chart{chart}}
 	}
 	judged, notices := r.verdict()
-	doc.Sections = []human.Section{answer, r.conditionsSection(), judged, charts, more, r.ratesSection()}
-	replayed := lists.Map(r.Systems, func(s Record) tables.Replayed { return tables.Replayed{System: s.name(), Departures: s.Departures} })
-	doc.Sections = append(doc.Sections, tables.Departures(true, replayed...)...)
-	for _, s := range r.Systems {
-		method := tables.CapacityMethod(s.Capacity)
+	answer := r.answer(slices.Compact(limited), view)
+	answer.Gap = len(judged.Lead) > 1
+	doc.Sections = []human.Section{r.conditionsSection(), judged, answer, charts, more, r.summarySection()}
+	var replayed []tables.Replayed
+	var methods []human.Section
+	for i, s := range r.Systems {
+		replayed = append(replayed, tables.Replayed{System: names[i], Departures: s.Departures})
+		methods = append(methods, tables.CapacityMethod(s.Capacity))
 		if r.several {
-			method.Title = s.name() + ": " + method.Title
+			methods[i].Title = names[i] + ": " + methods[i].Title
 		}
-		doc.Sections = append(doc.Sections, method)
 	}
-	doc.Sections = append(doc.Sections, pointsSection(curves))
+	doc.Sections = slices.Concat(doc.Sections, tables.Departures(true, replayed...), methods, []human.Section{pointsSection(curves)})
 	doc.Origin = tables.CapacityOrigin(first.Capacity)
-	doc.Origin.Subject = tables.Distinct(lists.Map(r.Systems, func(s Record) string { return tables.CapacityOrigin(s.Capacity).Subject }))
+	doc.Origin.Subject = tables.Distinct(names)
+	if view.Medium == human.OnPage { // the title right above has them
+		doc.Origin.Subject = ""
+	}
 	doc.Commands = tables.Commands(r.asRuns()...)
 	doc.Notices = notices
 	return doc
 }
 
-// ratesSection returns the capacities of all systems.
-func (r *Report) ratesSection() human.Section {
-	section := human.Section{Title: "Highest rate", Table: tables.NewCapacityTable()}
+// summarySection returns the table of csv-summary.
+func (r *Report) summarySection() human.Section {
+	section := human.Section{Only: human.InCSV, Table: tables.NewCapacityTable()}
 	for _, s := range r.Systems {
-		tables.PutCapacity(section.Table, s.name(), s.Capacity, s.allNotices(), s.loadFields()...)
-		if tax := search.TaxSentence(s.Capacity); tax != "" {
-			section.Notes = append(section.Notes, human.Item(s.name()+": "+tax))
-		}
-	}
-	if r.several {
-		section.Notes = append(section.Notes, human.Item("the systems were searched one after the other, so the machine's drift is in their difference"))
-	} else {
-		section.Table = section.Table.Without(0)
+		tables.PutCapacity(section.Table, s.name(), s.Capacity, s.allNotices(), append(s.loadFields(), s.verdictFields()...)...)
 	}
 	return section
-}
-
-// answer says up to which rate a system meets the objective.
-func (s *Record) answer() []human.Line {
-	who := fmt.Sprintf("%s (%s, %s)", s.name(), tables.ProductName(s.Target.Product+" "+s.Target.Version)+product.ThreadsIn(s.Target.Settings).Suffix(), s.Target.Mode)
-	text := fmt.Sprintf("%s meets %s up to %s", who, s.Objective, s.findingText(&s.Idle))
-	switch {
-	case s.Idle.PerSec > 0:
-	case s.RoundTripUS > 0:
-		text = fmt.Sprintf("%s meets %s at no rate, since a round trip takes %s", who, s.Objective, s.roundTripText())
-	case len(s.Idle.Searches) == 0:
-		text = who + ": no search came to its end"
-	default:
-		text = fmt.Sprintf("%s met %s at no rate that was tried", who, s.Objective)
-	}
-	switch during := s.During; {
-	case during == nil || len(during.Searches) == 0:
-	case during.PerSec > 0:
-		text += "; while slots migrate, up to " + s.findingText(during)
-	default:
-		text += "; while slots migrate, at no rate"
-	}
-	if dropped := assess.Dropped(s.Departures); dropped > 0 {
-		text += ", but with " + human.Counted(dropped, "recorded request") + " dropped"
-	}
-	lines := human.Say(text + ".")
-	if s.Config.Connections > 0 {
-		lines = append(lines, human.Remark("measured with "+s.clientsText()))
-	}
-	return lines
 }
 
 // loadgenDecided reports whether the load generator was late in half of the failed trials or more.
@@ -139,43 +111,11 @@ func (s *Record) roundTripText() string {
 	return human.Micros(s.RoundTripUS)
 }
 
-// iterationShare returns the number of iterations for each request in the trials that passed.
-func (s *Record) iterationShare() float64 {
-	var iterations, requests int64
-	for _, t := range s.Trials {
-		if t.Passed && t.Iterations != nil {
-			iterations += t.Iterations.Count
-			requests += t.Requests
-		}
-	}
-	return float64(iterations) / float64(max(1, requests))
-}
-
-// findingText gives a capacity, also in iterations or as a multiple of the recorded traffic.
-func (s *Record) findingText(f *results.CapacityFinding) string {
-	if share := s.iterationShare(); share > 0 {
-		return fmt.Sprintf("%s (%s iterations a second)", rateText(f), human.Significant(share*f.PerSec, 3))
-	}
-	if s.RecordedPerSec == 0 {
-		return rateText(f)
-	}
-	return fmt.Sprintf("%s, %s times the recorded traffic of %s", rateText(f), human.Significant(f.PerSec/s.RecordedPerSec, 3), human.Ops(s.RecordedPerSec))
-}
-
-func rateText(f *results.CapacityFinding) string {
-	if f.LimitedBy == results.LimitedByCopies {
-		return "at least " + human.Ops(f.PerSec)
-	}
-	if f.Low >= f.High {
-		return human.Ops(f.PerSec)
-	}
-	return fmt.Sprintf("%s (%s … %s)", human.Ops(f.PerSec), human.Number(f.Low), human.Number(f.High))
-}
-
 // curves returns the curves that have trials. A record without trials for its
 // curve gives those of its searches, as dots.
 func (r *Report) curves() (all []curve) {
-	for _, s := range r.Systems {
+	names := r.names()
+	for i, s := range r.Systems {
 		for _, finding := range []*results.CapacityFinding{&s.Idle, s.During} {
 			during := finding == s.During
 			other := func(t results.CapacityTrial) bool { return t.During != during }
@@ -187,9 +127,9 @@ func (r *Report) curves() (all []curve) {
 			slices.SortFunc(c.trials, func(a, b results.CapacityTrial) int { return cmp.Compare(a.RatePerSec, b.RatePerSec) })
 			switch {
 			case r.several && during:
-				c.name = s.name() + ", migrating"
+				c.name = names[i] + ", migrating"
 			case r.several:
-				c.name = s.name()
+				c.name = names[i]
 			case during:
 				c.name = "migrating"
 			case s.During != nil:
@@ -219,7 +159,7 @@ func lengthOf(t results.CapacityTrial) string {
 	return "short"
 }
 
-func latencyChart(title string, curves []curve, metrics []string, objectives []search.Objective) plot.Curves {
+func latencyChart(title string, curves []curve, metrics []string, objectives []search.Objective, view output.View) plot.Curves {
 	chart := plot.Curves{
 		Title: title, Description: "Latency by the target rate, with the SLO and the highest rate that meets it.",
 		X:     plot.Axis{Label: "target rate (ops/s)", Origin: true, Format: plot.Count},
@@ -248,7 +188,10 @@ func latencyChart(title string, curves []curve, metrics []string, objectives []s
 			chart.Lines = append(chart.Lines, line)
 		}
 		if rate := c.finding.PerSec; rate > 0 {
-			name := cmp.Or(c.name, "capacity") + " " + human.Rate(rate)
+			name := cmp.Or(c.name, "capacity")
+			if view.Medium != human.OnTerminal { // a picture may stand alone
+				name += " " + human.Rate(rate)
+			}
 			chart.Marks = append(chart.Marks, plot.Rule{At: rate, Name: name, Family: c.name})
 		}
 	}

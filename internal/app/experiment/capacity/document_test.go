@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -50,7 +51,7 @@ func TestSeveralSystemsInOneChart(t *testing.T) {
 	}
 	var text strings.Builder
 	err = found.Output().Write(&text, report.FormatTable, human.Style{})
-	if want := "up to 3,000 ops/s; while slots migrate, up to 1,500 ops/s."; err != nil || !strings.Contains(text.String(), want) {
+	if want := ` b +no migration +3,000 ops/s.*\n +while slots migrate +1,500 ops/s`; err != nil || !regexp.MustCompile(want).MatchString(text.String()) {
 		t.Errorf("%v; want %q in\n%s", err, want, &text)
 	}
 }

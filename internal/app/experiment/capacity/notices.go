@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -23,7 +24,7 @@ func (s *Record) clientsText() string {
 	if s.RecordedPerSec > 0 {
 		return human.Counted(s.Config.Connections, "client") + " and the recorded pipelines"
 	}
-	return fmt.Sprintf("%s and pipeline %d", human.Counted(s.Config.Connections, "connection"), s.Config.Pipeline)
+	return sent.Clients.Text(s.asRun())
 }
 
 // highestPassed returns the trial with the highest rate up to the capacity that has passed.

@@ -55,16 +55,22 @@ func (r *Report) Partial() string { return r.Systems[len(r.Systems)-1].Partial }
 
 // Notices returns the notices of all systems.
 func (r *Report) Notices() notice.List {
+	return r.noticesUnder(lists.Map(r.Systems, func(s Record) string { return s.name() }))
+}
+
+// noticesUnder returns the notices of all systems, which have some names in them.
+func (r *Report) noticesUnder(names []string) notice.List {
 	limits := lists.Map(r.Systems, func(s Record) maxmemory.Limit {
 		return maxmemory.Of(&s.Config, &s.Target, s.Primaries)
 	})
-	ofEach := lists.Map(r.Systems, func(s Record) notice.List {
+	var ofEach []notice.List
+	for i, s := range r.Systems {
 		own := s.ownNotices()
 		if r.several {
-			own = tables.Of(s.name(), own)
+			own = tables.Of(names[i], own)
 		}
-		return tables.Renewed(own, s.Notices)
-	})
+		ofEach = append(ofEach, tables.Renewed(own, s.Notices))
+	}
 	return notice.Merge(append(ofEach, maxmemory.Unequal(limits))...)
 }
 
@@ -74,14 +80,7 @@ var Tables = []string{"points"}
 // Output implements experiment.Report.
 func (r *Report) Output() output.Report {
 	out := experiment.Output(r, r.dir, Tables...)
-	document := out.Document
-	out.Document = func(view output.View) *human.Document {
-		doc := document(view)
-		if view.Medium == human.OnPage { // the answer right below names the systems
-			doc.Origin.Subject = ""
-		}
-		return doc
-	}
+	out.Document = func(view output.View) *human.Document { return experiment.Finish(r.document(view), view, r.dir) }
 	return out
 }
 

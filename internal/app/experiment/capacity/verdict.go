@@ -1,9 +1,10 @@
 package capacity
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
-	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -26,16 +27,22 @@ var statusOf = []struct {
 // verdict returns the verdict of the searches, and the notices that it does not quote. There is no
 // verdict if no search came to its end.
 func (r *Report) verdict() (human.Section, notice.List) {
-	all := r.Notices()
+	names := r.names()
+	all := r.noticesUnder(names)
 	for _, s := range statusOf {
 		causes := all.Of(s.warning)
 		if len(causes) == 0 {
 			continue
 		}
-		affected := lists.Where(r.Systems, func(own Record) bool { return own.allNotices().Has(s.warning) })
+		var affected []string
+		for i, own := range r.Systems {
+			if own.allNotices().Has(s.warning) {
+				affected = append(affected, names[i])
+			}
+		}
 		heading := s.status
 		if len(affected) < len(r.Systems) {
-			heading += " for " + human.Enumerate(lists.Map(affected, func(own Record) string { return own.name() }), "and")
+			heading += " for " + human.Enumerate(affected, "and")
 		}
 		if s.status == results.Unsteady { // the noise is the machine's, and the same for all
 			causes = causes[:1]
@@ -47,4 +54,21 @@ func (r *Report) verdict() (human.Section, notice.List) {
 		return human.Section{}, all
 	}
 	return verdict.Section(results.Valid, results.Valid), all
+}
+
+// verdictFields returns the columns with the verdict of one system, and the codes of its reasons.
+func (s *Record) verdictFields() []human.Field {
+	var status string
+	var reasons []string
+	for _, row := range statusOf {
+		if s.allNotices().Has(row.warning) {
+			status = cmp.Or(status, row.status)
+			reasons = append(reasons, string(row.warning.Code))
+		}
+	}
+	if len(s.Idle.Searches) > 0 {
+		status = cmp.Or(status, results.Valid)
+	}
+	slices.Sort(reasons)
+	return []human.Field{{Name: "verdict", Value: status}, {Name: "verdict_reasons", Value: strings.Join(reasons, " ")}}
 }

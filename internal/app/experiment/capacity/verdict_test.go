@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
@@ -30,5 +31,19 @@ func TestTheScreenHasTheLoadAndAVerdict(t *testing.T) {
 		if !strings.Contains(top, want) || !strings.Contains(top, "500 keys") || strings.Count(out.String(), "a build ran") > 1 {
 			t.Errorf("want the load and %q above the chart, and the cause once:\n%s", want, &out)
 		}
+	}
+}
+
+func TestTheCapacityFollowsTheVerdictOnce(t *testing.T) {
+	s := planted("a", 3000)
+	s.During = nil
+	s.Idle.Low, s.Idle.High = 3000, 3300
+	var out strings.Builder
+	if err := (&Report{Systems: []Record{s}}).Output().Write(&out, output.Table, human.Style{}); err != nil {
+		t.Fatal(err)
+	}
+	screen := out.String()
+	if !strings.Contains(screen, "Verdict: VALID\n capacity  3,000 ops/s") || strings.Count(screen, "3,000 ops/s")+strings.Count(screen, "3,000/s") != 1 {
+		t.Errorf("want the figure once, below the verdict:\n%s", screen)
 	}
 }

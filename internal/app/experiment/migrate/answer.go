@@ -54,6 +54,18 @@ func (s sized) answer(view output.View) (a answer) {
 	return a
 }
 
+// asOneRun gives the only system and size the shape of a run: a terminal has the system in its
+// title, and the verdict stands only above the table.
+func (a *answer) asOneRun(doc *human.Document, view output.View) {
+	if view.Medium == human.OnTerminal {
+		doc.Title = a.conditions.Lead[0].Text + ", moving slots under load"
+		a.conditions.Lead = a.conditions.Lead[1:]
+	}
+	if len(a.verdict.Lead) > 0 {
+		a.table.Table.Rows = slices.DeleteFunc(a.table.Table.Rows, func(row []string) bool { return row[0] == "verdict" })
+	}
+}
+
 // asDetail returns the answer as one section below that of a larger size, whose conditions are the same.
 func (a answer) asDetail(title string) human.Section {
 	s := human.Section{Role: human.Detail, Title: title, Table: a.table.Table, Notes: a.table.Notes}

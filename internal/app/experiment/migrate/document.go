@@ -40,7 +40,13 @@ func (r *Report) document(view output.View) *human.Document {
 			smaller = append(smaller, a.asDetail(human.Counted(size.keys, "key")))
 			continue
 		}
-		doc.Sections = []human.Section{a.conditions, a.verdict, a.table, a.hints, a.conclusion}
+		if len(sizes) == 1 && len(size.Sides) == 1 && size.Comparison != nil {
+			a.asOneRun(doc, view)
+		}
+		doc.Sections = []human.Section{a.conditions, a.verdict, a.conclusion, a.table, a.hints}
+		if a.conclusion.Role == human.Detail {
+			doc.Sections = []human.Section{a.conditions, a.verdict, a.table, a.hints, a.conclusion}
+		}
 		if view.Medium == human.OnPage { // the charts come before the table and its legend
 			a.table.Title = "Results"
 			doc.Sections = []human.Section{a.conditions, a.verdict, a.conclusion, a.figures, overTime(sizes), a.table, a.hints}

@@ -58,6 +58,9 @@ func TestOneSystemAndSizeGetOneTableAndNoChart(t *testing.T) {
 			t.Errorf("want %q once in:\n%s", want, &out)
 		}
 	}
+	if !strings.Contains(out.String(), "Verdict: VALID\n migration time ") || strings.Contains(out.String(), "\n verdict ") {
+		t.Errorf("want the migration time right below the only verdict:\n%s", &out)
+	}
 	if files, _ := r.Output().Files(); !slices.ContainsFunc(files, func(f output.File) bool { return f.Name == "report-1.svg" }) {
 		t.Error("the folder lacks report-1.svg, which earlier releases wrote")
 	}

@@ -41,7 +41,7 @@ func (r *Report) summary() *human.Table {
 		methods = []Method{{}}
 	}
 	for _, m := range methods {
-		row := tables.SystemCell("", r.Started, r.sourceName(), r.sourceProduct()).With("nodes_before", r.From).With("nodes_after", r.To).
+		row := tables.SystemCell("", r.Started, r.sourceName(), r.sourceProduct(), "").With("nodes_before", r.From).With("nodes_after", r.To).
 			With("moved_slots", r.MovedSlots).With("moved_keys", r.MovedKeys).With("moved_bytes", r.MovedBytes).With("skew_ratio", r.Imbalance).
 			With("method", m.strategy()).With("recommended", m.Recommended).
 			With("migration_s", m.Seconds).With("migration_low_s", m.SecondsLow).With("migration_high_s", m.SecondsHigh).

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
+	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/bycommand"
 	"slotbench/results/compare"
@@ -36,6 +37,7 @@ func (r *Result) Document() *human.Document {
 	for i := range r.Curves {
 		doc.Sections = append(doc.Sections, r.section(&r.Curves[i]))
 	}
+	doc.Sections = append(doc.Sections, human.Section{Role: human.Answer, Notes: r.unsentNotes()})
 	doc.Sections = append(doc.Sections, bycommand.Sections("point", r.systems(r.nameOf), r.newFootnotes(), human.Answer)...)
 	details := r.verdict.Details(repeats)
 	details.Only = human.OffTerminal
@@ -55,6 +57,17 @@ func (r *Result) Document() *human.Document {
 		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)},
 		human.Section{Only: human.OnTerminal, Role: human.Detail, Notes: human.Say(r.sharedLoad())})
 	return doc
+}
+
+// unsentNotes says how many of the errors are requests that no server got, if there are any.
+func (r *Result) unsentNotes() []human.Line {
+	runs := slices.Concat(lists.Map(r.points(), func(p Point) []*results.Record { return p.runs })...)
+	unsent := assess.Unsent(runs...)
+	if unsent == 0 {
+		return nil
+	}
+	return human.Say(fmt.Sprintf("Of the %s at all points, %s were requests that were never sent.",
+		human.Counted(assess.Counts(runs).Errors, "error"), human.Count(unsent)))
 }
 
 // nameOf returns what tells a point from all others.

@@ -120,7 +120,8 @@ const columnBeforeThird = "memory_used_bytes"
 func (r *Result) summaryRow(p *Point) []human.Field {
 	throughputLow, throughputHigh := tables.Bounds(p.Figures[throughput].Interval)
 	p99Low, p99High := tables.Bounds(p.Figures[p99].Interval)
-	row := tables.SystemCell("", r.Started, p.target, p.Product).With("name", p.curve.System).With("workload", r.Workload).
+	sample := cmp.Or(p.sample, &results.Record{})
+	row := tables.SystemCell("", r.Started, p.target, p.Product, tables.Build(sample.Target, sample.Environment)).With("name", p.curve.System).With("workload", r.Workload).
 		With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).
 		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
 		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("limited_by", p.LimitedBy).With("verdict", p.Verdict).

@@ -70,6 +70,8 @@ type Run struct {
 	Target  string            `json:"target,omitempty"`
 	Product string            `json:"product,omitempty"`
 	Tool    string            `json:"tool,omitempty"` // slotbench's version
+
+	build string // see tables.Build
 }
 
 // Change is a step or a drift of one metric. Its positions are indexes of Series.Runs.
