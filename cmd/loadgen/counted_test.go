@@ -51,6 +51,23 @@ func TestConsumersEndWhenTheWorkHasRunOut(t *testing.T) {
 	s.run(countedRun+"-n 400 --command 'LPUSH jobs x' --command-clients 1 --command 'BRPOP jobs 0.2' --command-clients 3", exitOK, "fewer than -n 400")
 }
 
+// A driver hears nothing while endless waits for one empty queue follow those for another.
+func TestEmptyQueuesAreNoOutage(t *testing.T) {
+	testkit.Long(t)
+	path := workloadFile(t, `name: queues
+keys: 1
+preload: [{send: [{command: LPUSH high x}]}]
+commands:
+  send:
+    - {name: high, iteration: ["BRPOP high 0", "INCR done"], weight: 1000}
+    - {name: low, iteration: ["BRPOP low 0", "INCR done"]}
+`)
+	rec := newSession(t).run("run ADDR --files=false --format json -n 400 -c 4 --timeout 1s --outage-limit 200ms -w "+path, exitOK, "").record()
+	if rec.Totals.Requests != 2 || rec.Totals.Errors > 0 {
+		t.Errorf("%d requests and %d errors, want the two steps of the only job", rec.Totals.Requests, rec.Totals.Errors)
+	}
+}
+
 func TestCountedPopsNeedNoFurtherFlag(t *testing.T) {
 	s := newSession(t)
 	const run = "run ADDR --files=false --format json -c 3 "
@@ -157,4 +174,6 @@ func TestPoolOfThePreloadCounts(t *testing.T) {
 	inScratchFolder(t)
 	line := "run redis://" + addr + " --allow-data --keys 100 --driver go-redis --driver-option PoolSize=50 -c 100 --rate 0"
 	expectOutput(t, line, exitUsage, "would be locked out")
+	path := workloadFile(t, "name: gets\nkeys: 1\npreload: [{send: [{command: SET a b}]}]\ncommands:\n  send: [{command: GET a}]\n")
+	expectOutput(t, line+" -w "+path, exitUsage, "would be locked out")
 }

@@ -52,7 +52,7 @@ func waitOf(line string, status request.Status) *request.Request {
 func drawingConsumer(lines ...string) (*idleConsumers, *sinks.Counter) {
 	commands := &workloads.Commands{Send: lists.Map(lines, func(text string) workloads.Line { return workloads.Line{Command: text} })}
 	recorded := sinks.NewCounter(1)
-	idle := &idleConsumers{next: recorded, consumers: []*consumer{{draws: true}}, queues: drawnQueues(commands), inLine: 1, empty: map[string]bool{}}
+	idle := &idleConsumers{next: recorded, consumers: []*consumer{{draws: true}}, queues: DrawnQueues(commands), inLine: 1, empty: map[string]bool{}}
 	idle.sawWork.Store(true)
 	return idle, recorded
 }

@@ -61,8 +61,8 @@ func (b blocking) isOverdue(waited time.Duration, inLine int) bool {
 	return b.limit > 0 && waited > time.Duration(inLine)*b.limit+overdueMargin
 }
 
-// drawnQueues returns the number of queues in the lines among which a client draws.
-func drawnQueues(commands *workloads.Commands) int {
+// DrawnQueues returns the number of queues in the lines among which a client draws.
+func DrawnQueues(commands *workloads.Commands) int {
 	queues := map[string]bool{}
 	for _, line := range commands.Send {
 		text := line.Command
@@ -74,6 +74,7 @@ func drawnQueues(commands *workloads.Commands) int {
 			queues[blockingIn([][][]byte{args}).queue()] = true
 		}
 	}
+	delete(queues, "") // of the lines that do not block
 	return len(queues)
 }
 

@@ -17,7 +17,9 @@ func (s *Setup) libraryPool() int {
 	options := s.Plan.LibraryOptions
 	switch s.Client.Driver {
 	case engine.DriverGoRedis:
-		pipelines := s.Plan.Pipeline > 1 || s.Plan.Workload.Preloaded() > 0 || slices.Contains(s.Plan.Workload.Commands(), "EXEC")
+		w := s.Plan.Workload
+		preloads := w.Preloaded() > 0 || len(w.PreloadStages()) > 0
+		pipelines := s.Plan.Pipeline > 1 || preloads || slices.Contains(w.Commands(), "EXEC")
 		return goRedisPool(options, pipelines) * max(1, s.Agents.Count)
 	case "redis-py":
 		return max(0, numberOption(options, "maxconnections")) * s.Plan.Threads
