@@ -25,7 +25,7 @@ func TestOverviewConclusions(t *testing.T) {
 		{"slower", "local:redis is WORSE than reference in p99 latency (+11.6 %) and p50 latency (+11.6 %).", human.Bad},
 		{"three", "local:redis is BETTER than reference in p99 latency (−18.9 %) and p50 latency (−18.9 %).", human.Good},
 		{"same", "No difference shown between after and before in p99 latency: +0.26 %, which may be chance.", human.Plain},
-		{"few", "Too few runs to tell local:redis from reference: p99 latency (×13.6) needs at least 5 of each.", human.Plain},
+		{"few", "Too few runs to tell local:redis from reference: with fewer than 5 of each, ×13.6 in p99 latency may be chance.", human.Plain},
 		{"errors", "Nothing can be said of local:redis against reference: 1 of 5 runs of Redis 7.0.15 have the verdict ERRORS (requests failed).", human.Plain},
 	} {
 		if got := comparisonHeadline(all[test.of]).conclusions(all[test.of])[0]; got.Text != test.text || got.Tone != test.tone {

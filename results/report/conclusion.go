@@ -87,16 +87,24 @@ const fixedCostsNote = "fixed costs may explain the difference; more --keys woul
 // idleGrowthBytes is about how much a server grows under load without any key.
 const idleGrowthBytes = 800e3
 
+// The most by which two products differ in their growth without any key.
+const (
+	clientBufferBytes = 16 << 10 // Redis has a query buffer for each client, where Valkey shares one
+	// dragonflyHeapBytes is what each thread of Dragonfly takes in advance, if the kernel gives it huge pages.
+	dragonflyHeapBytes = 40e6
+)
+
 // mayBeFixedCosts reports whether a difference in memory is within what two servers gain without any key.
-// The fixed costs of one product cancel out. Those of Valkey's process are 0.5 MB below those of Redis,
-// and those of Dragonfly's 5 MB above, with one thread.
+// The fixed costs of one product cancel out.
 func mayBeFixedCosts(change compare.Change, a, b *results.Record) bool {
-	unequalBytes := 2 * idleGrowthBytes
-	switch products := []string{a.Target.Product, b.Target.Product}; {
-	case products[0] == products[1] || !a.Target.Launched || !b.Target.Launched:
-		unequalBytes = idleGrowthBytes
-	case slices.Contains(products, "dragonfly"):
-		unequalBytes = 10 * idleGrowthBytes
+	unequalBytes := idleGrowthBytes
+	if a.Target.Product != b.Target.Product && a.Target.Launched && b.Target.Launched {
+		unequalBytes += float64(clientBufferBytes * a.Config.Connections)
+		for _, rec := range []*results.Record{a, b} {
+			if rec.Target.Product == "dragonfly" {
+				unequalBytes += dragonflyHeapBytes * float64(max(1, assess.ThreadsOfNode(rec)))
+			}
+		}
 	}
 	return math.Abs(gainedPerNode(a)*(change.Ratio-1)) < unequalBytes
 }
@@ -185,8 +193,8 @@ func (h *headline) conclusion(p *compare.Pair) human.Line {
 	case primary.Outcome == compare.NoClaim && p.Claim != "":
 		return human.Line{Text: fmt.Sprintf("Nothing can be said of %s against %s: %s.", p.Other, p.Base, p.Claim)}
 	case primary.Outcome == compare.TooFew:
-		return human.Line{Text: fmt.Sprintf("Too few runs to tell %s from %s: %s (%s) needs at least %d of each.",
-			p.Other, p.Base, title, changeText(primary.Ratio), compare.MinRuns)}
+		return human.Line{Text: fmt.Sprintf("Too few runs to tell %s from %s: with fewer than %d of each, %s in %s may be chance.",
+			p.Other, p.Base, compare.MinRuns, changeText(primary.Ratio), title)}
 	}
 	lead, pair := "No difference shown", fmt.Sprintf("between %s and %s", p.Other, p.Base)
 	if primary.Outcome == compare.NoClaim || primary.Outcome == compare.NotMeasured {

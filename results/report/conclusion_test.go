@@ -148,7 +148,7 @@ func TestFixedCostsOfAnotherProductAreNoMemoryOfKeys(t *testing.T) {
 		product  string
 		keyBytes int64
 		judged   bool
-	}{{"redis", 360, true}, {"valkey", 360, false}, {"valkey", 600, true}, {"dragonfly", 600, false}, {"dragonfly", 900, true}} {
+	}{{"redis", 360, true}, {"valkey", 360, false}, {"valkey", 600, true}, {"dragonfly", 1800, false}, {"dragonfly", 2700, true}} {
 		c := closedLoops(t, "throughput", test.keyBytes, set, set)
 		for i, product := range []string{"redis", test.product} {
 			for _, rec := range c.Sides[i].Records() {
