@@ -69,9 +69,8 @@ type Run struct {
 	Labels  map[string]string `json:"labels,omitempty"`
 	Target  string            `json:"target,omitempty"`
 	Product string            `json:"product,omitempty"`
-	Tool    string            `json:"tool,omitempty"` // slotbench's version
-
-	build string // see tables.Build
+	Tool    string            `json:"tool,omitempty"`  // slotbench's version
+	Build   string            `json:"build,omitempty"` // the built-in server's own version
 }
 
 // Change is a step or a drift of one metric. Its positions are indexes of Series.Runs.

@@ -138,7 +138,7 @@ func newSeries(group []member, name string) Series {
 		rec := m.Record
 		run := Run{
 			Path: m.Path, Started: rec.Started, Verdict: rec.Verdict.Status, Version: rec.Target.Version, Labels: rec.Labels,
-			Target: rec.Config.Target, Product: rec.Target.Product, Tool: rec.Environment.Tool, build: tables.Build(rec.Target, rec.Environment),
+			Target: rec.Config.Target, Product: rec.Target.Product, Tool: rec.Environment.Tool, Build: tables.Build(rec.Target, rec.Environment),
 		}
 		if rec.Partial != "" {
 			run.Verdict = "partial"

@@ -45,7 +45,7 @@ func (h *History) summary() *human.Table {
 	t := human.NewTable("").Named(human.Summary)
 	for _, s := range h.Series {
 		newest := s.newest()
-		row := tables.SystemCell("", newest.Started, newest.Target, newest.Product+" "+newest.Version, newest.build).
+		row := tables.SystemCell("", newest.Started, newest.Target, newest.Product+" "+newest.Version, newest.Build).
 			With("name", s.Name).With("labels", tables.Labels(newest.Labels)).With("runs", len(s.Runs))
 		row = row.With("throughput_ops_per_s", cmp.Or(s.ChosenRate, s.latest("throughput")))
 		for _, metric := range []string{"p50", "p99", "p99.9", "memory", "migration"} { // the table of metrics has all
