@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/app/experiment/capacity/search"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/plot"
@@ -64,6 +65,10 @@ func (r *Report) document(view output.View) *human.Document {
 		more = human.Section{Only: human.OffTerminal, Title: "All percentiles", Charts: []human.Chart{chart}}
 	}
 	judged, notices := r.verdict()
+	if partial := r.Partial(); partial != "" { // the verdict covers only what was measured
+		judged.Lead = append(judged.Lead, human.Line{Text: "PARTIAL: " + partial, Tone: human.Bad})
+		notices = slices.DeleteFunc(notices, func(n notice.Notice) bool { return n.Code == tables.SearchPartial.Code })
+	}
 	answer := r.answer(slices.Compact(limited), view)
 	answer.Gap = len(judged.Lead) > 1
 	doc.Sections = []human.Section{r.conditionsSection(), judged, answer, charts, more, r.summarySection()}
@@ -189,7 +194,7 @@ func latencyChart(title string, curves []curve, metrics []string, objectives []s
 		}
 		if rate := c.finding.PerSec; rate > 0 {
 			name := cmp.Or(c.name, "capacity")
-			if view.Medium != human.OnTerminal { // a picture may stand alone
+			if view.Medium != human.OnTerminal || len(curves) > 1 { // a picture may stand alone, and a terminal draws all rules alike
 				name += " " + human.Rate(rate)
 			}
 			chart.Marks = append(chart.Marks, plot.Rule{At: rate, Name: name, Family: c.name})

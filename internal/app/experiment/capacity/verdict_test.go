@@ -47,3 +47,15 @@ func TestTheCapacityFollowsTheVerdictOnce(t *testing.T) {
 		t.Errorf("want the figure once, below the verdict:\n%s", screen)
 	}
 }
+
+func TestAnInterruptedSearchSaysSoAboveItsFigure(t *testing.T) {
+	s := planted("a", 3000)
+	s.Partial = "interrupted"
+	var out strings.Builder
+	if err := (&Report{Systems: []Record{s}}).Output().Write(&out, output.Table, human.Style{}); err != nil {
+		t.Fatal(err)
+	}
+	if top, rest, _ := strings.Cut(out.String(), "3,000 ops/s"); !strings.Contains(top, "PARTIAL: interrupted") || strings.Contains(rest, "PARTIAL") {
+		t.Errorf("got:\n%s", &out)
+	}
+}

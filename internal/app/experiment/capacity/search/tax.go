@@ -1,10 +1,10 @@
 package search
 
 import (
-	"cmp"
 	"fmt"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 )
 
@@ -43,19 +43,14 @@ func TaxSentence(c *results.Capacity) string {
 	if c.Tax == nil || c.During == nil {
 		return ""
 	}
-	idle := cmp.Or(c.Idle.BriefPerSec, c.Idle.PerSec) // the tax compares searches, not holds
-	during := cmp.Or(c.During.BriefPerSec, c.During.PerSec)
-	objective := c.Objective
-	if c.Idle.BriefPerSec+c.During.BriefPerSec > 0 {
-		objective += fmt.Sprintf(", in trials of %g s,", c.TrialSeconds)
+	trials := ""
+	if c.Idle.BriefPerSec+c.During.BriefPerSec > 0 { // the tax compares searches, not holds
+		trials = " in the short trials"
 	}
+	interval := fmt.Sprintf("interval %.1f … %.1f %% with %.0f %% confidence", 100*c.Tax.Low, 100*c.Tax.High, 100*c.Tax.Confidence)
 	if c.Tax.Low <= 0 && c.Tax.High >= 0 {
-		return fmt.Sprintf("No cost of resharding was shown: at %s the capacity is %.0f ops/s without a migration and %.0f ops/s while slots migrate "+
-			"(difference %.1f %%, interval %.1f … %.1f %% with %.0f %% confidence).",
-			objective, idle, during, 100*c.Tax.Share, 100*c.Tax.Low, 100*c.Tax.High, 100*c.Tax.Confidence)
+		return fmt.Sprintf("No cost of resharding was shown%s (difference %.1f %%, %s).", trials, 100*c.Tax.Share, interval)
 	}
-	return fmt.Sprintf("Resharding costs %.1f %% of the capacity (interval %.1f … %.1f %% with %.0f %% confidence): "+
-		"at %s the capacity is %.0f ops/s without a migration and %.0f ops/s while slots migrate (%.0f slots, %.0f keys a second).",
-		100*c.Tax.Share, 100*c.Tax.Low, 100*c.Tax.High, 100*c.Tax.Confidence,
-		objective, idle, during, c.Tax.SlotsPerSec, c.Tax.KeysPerSec)
+	return fmt.Sprintf("Resharding costs %.1f %% of the capacity%s (%s), at %s slots and %s keys a second.",
+		100*c.Tax.Share, trials, interval, human.Significant(c.Tax.SlotsPerSec, 3), human.Significant(c.Tax.KeysPerSec, 3))
 }
