@@ -138,7 +138,10 @@ func TestTheHeadlineNamesASecondCause(t *testing.T) {
 		{slices.Concat(key("b", 250_000), key("f", 220_000)), "3", "caused by the key b and the key f.\n"},
 		{slices.Concat(key("b", 250_000), key("f", 220_000), key("{f}x", 200_000)), "3", "the key b and the key f, among others.\n"},
 		{slices.Concat(key("b", 250_000), tag("f", 220_000), tag("c", 220_000), tag("a", 220_000)), "3", "caused by the key b.\n"},
-		{slices.Concat(key("b", 250_000), tag("f", 220_000)), "3,100", "\nCause on 3 nodes: the key b and the hash tag {f}.\nCause on 100 nodes: the key b.\n"},
+		{slices.Concat(key("b", 250_000), tag("f", 220_000)), "3,100", "\nCause on 3 nodes: the key b and the hash tag {f}.\nCause on 100 nodes: the key b, closely followed by the hash tag {f} on another node.\n"},
+		{slices.Concat(tag("f", 500_000), tag("c", 470_000)), "12", "the hash tag {f}, closely followed by the hash tag {c} on another node.\n"},
+		{slices.Concat(tag("f", 500_000), tag("c", 200_000)), "12", "caused by the hash tag {f}.\n"},
+		{slices.Concat(key("b", 250_000), key("b", 220_000)), "3", "caused by the key b and others.\n"},
 	} {
 		expect(t, []string{"keys", writeKeys(t, slices.Concat(numbered("user:%d", 3000, 150), c.heavy)), "--nodes", c.nodes}, c.want)
 	}

@@ -20,7 +20,7 @@ type attributionReport struct {
 	By string `json:"by"`
 	// Cause names what explains at least half of the excess, or says that nothing does.
 	Cause string `json:"cause"`
-	// SecondCause names another key or hash tag of the node that adds nearly as much as the one in Cause.
+	// SecondCause names another key or hash tag that adds nearly as much to its node as the one in Cause.
 	SecondCause string `json:"second_cause,omitempty"`
 	// Largest is set if Cause is neither chance nor a certain key, tag or share of the slots.
 	Largest *largestUnit `json:"largest,omitempty"`
@@ -42,6 +42,7 @@ type attributionReport struct {
 	kind         string        // the part that Cause names; "" for none
 	first        contributor   // the key or hash tag that it names
 	second       string        // the name in SecondCause
+	isElsewhere  bool          // second is on another node
 	hasFurther   bool          // Cause includes others than first and second
 	without      float64       // the skew without that, or without all like it if that is lower
 	withoutFirst float64       // if that is a hash tag: the skew without it alone
