@@ -102,7 +102,7 @@ func (found *recognition) table(f Format, head []byte) (err error) {
 	if !c.rows {
 		c.padded = f == Auto && !c.literal
 	}
-	c.sizes.grouping = c.guessGrouping(head)
+	c.sizes.grouping, c.sizes.proven = c.guessGrouping(head)
 	if !utf8.Valid(head[:bytes.LastIndexByte(head, '\n')+1]) {
 		found.remark = "some text is not in UTF-8; its keys are read as raw bytes. If a spreadsheet saved it, save it as CSV UTF-8"
 	}

@@ -12,6 +12,7 @@ import (
 type sizeFormat struct {
 	unit     uint64 // the bytes in one unit; 0: the unit is bytes
 	grouping string // the characters that may separate thousands
+	proven   bool   // a size with two of them has shown that grouping does
 }
 
 var (
@@ -55,13 +56,17 @@ func groupedQuantity(cell []byte) (uint64, error) {
 }
 
 // parse returns the bytes that a cell stands for. It refuses a number whose only separator
-// may be one of thousands.
+// may be one of thousands, unless another size has proven that.
 func (f sizeFormat) parse(cell []byte) (uint64, error) {
 	if n, ok := shortNumber(cell); ok && f.unit <= 1 {
 		return n, nil // a quick answer for nearly all cells
 	}
 	number, unit := cutUnit(cell, f.unit)
-	if unit > 1 && bytes.ContainsAny(number, f.grouping) && ambiguousNumber.Match(number) {
+	mayBeGrouped := bytes.ContainsAny(number, f.grouping) && ambiguousNumber.Match(number)
+	if mayBeGrouped && f.proven {
+		return inBytes(bytes.ReplaceAll(number, []byte(f.grouping), nil), unit)
+	}
+	if mayBeGrouped && unit > 1 {
 		return 0, errors.New("could be a fraction or have a thousands separator: write sizes without thousands separators, and with at most two decimals")
 	}
 	// If 1,250 KB passes for a fraction in this input, 1,250,300 KB must show that something is wrong.
@@ -73,7 +78,7 @@ func (f sizeFormat) parse(cell []byte) (uint64, error) {
 
 // guessGrouping returns the characters that may separate thousands in a table's sizes.
 // The first size that can only be a fraction, or cannot be one, decides.
-func (c *columns) guessGrouping(head []byte) string {
+func (c *columns) guessGrouping(head []byte) (grouping string, proven bool) {
 	const manyWhole = 10 // a column with so many whole numbers and no clear fraction is probably rounded
 	whole := 0
 	for record := range c.records(head) {
@@ -85,24 +90,24 @@ func (c *columns) guessGrouping(head []byte) string {
 		_, separator := ungroup(number)
 		switch {
 		case bytes.ContainsAny(separator, ".,"):
-			return string(separator)
+			return string(separator), true
 		case unit <= 1 || !decimalNumber.Match(number) || ambiguousNumber.Match(number):
 			continue
 		case bytes.ContainsRune(number, ','):
-			return "."
+			return ".", false
 		case bytes.ContainsRune(number, '.'):
-			return ","
+			return ",", false
 		case string(number) != "0": // small sizes are 0 also in a column of fractions
 			whole++
 		}
 	}
 	switch {
 	case whole >= manyWhole:
-		return ".,"
+		return ".,", false
 	case c.separator == ';': // spreadsheets use it where numbers have a decimal comma
-		return "."
+		return ".", false
 	}
-	return ","
+	return ",", false
 }
 
 var errCommaOrSemicolon = errors.New("either semicolons or commas could separate the keys from their sizes: put the line key;size or key,size above")
