@@ -63,7 +63,7 @@ func (f sizeFormat) parse(cell []byte) (uint64, error) {
 	}
 	number, unit := cutUnit(cell, f.unit)
 	mayBeGrouped := bytes.ContainsAny(number, f.grouping) && ambiguousNumber.Match(number)
-	if mayBeGrouped && f.proven {
+	if mayBeGrouped && f.proven && unit <= 1 { // bytes have no fractions, but 1.250 MB may be one in any table
 		return inBytes(bytes.ReplaceAll(number, []byte(f.grouping), nil), unit)
 	}
 	if mayBeGrouped && unit > 1 {

@@ -106,7 +106,7 @@ func TestTwoThousandsSeparators(t *testing.T) {
 		"a\t1,250,300\nb\t7\n":                                  {bytes: 1_250_307},
 		"key,bytes,ops\na,\"1,250,300 B\",\"2,000,000,001\"\n":  {bytes: 1_250_300, ops: 2_000_000_001},
 		"key\tsize (KB)\na\t1,000,000\nb\t1.5\n":                {bytes: 1_024_001_536},
-		"key\tsize (KB)\na\t1.000.000\nb\t1.500\n":              {bytes: 1_025_536_000},
+		"key\tsize (KB)\na\t1.000.000\nb\t1.500\n":              {bytes: 1_024_000_000, badLines: 1},
 		"key\tsize (KB)\na\t0.5\nb\t1.000.000\n":                {bytes: 512, badLines: 1},
 		"key\tbytes\na\t1,250.300\nb\t1,250\nc\t1,25,300\nd\t7": {bytes: 7, badLines: 3},
 		"key\tbytes\na\t192.168.100.200\nb\t7\n":                {bytes: 7, badLines: 1},
