@@ -113,7 +113,7 @@ var truths = []truth{
 				"throughput_ops_per_s=50|50|149|149|99|99|297|297"},
 		{line: searchLine + "-c 2 -P 8 --slo p90<25ms",
 			want: ofA + "name=reference slo=p90<25ms connections=2 pipeline=8 " +
-				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held verdict=CLIENT-BOUND verdict_reasons=limited_by_connections"},
+				"capacity_ops_per_s=700..800 limited_by=connections gate_outcome=held verdict=CLIENT-BOUND verdict_reasons=capacity_limited_by_connections"},
 		{line: searchLine + "-c 2 -P 8 --slo p90<15ms",
 			want: ofFewKeys + "capacity_ops_per_s=0 gate_outcome=broken"},
 	}},
