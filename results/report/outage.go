@@ -3,10 +3,10 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -143,16 +143,15 @@ func takeoverText(rec *results.Record, e *results.Event) string {
 // node. It returns "" if the setting is unknown or had no part in the outage, as in a
 // manual failover, or in one that was over sooner.
 func nodeTimeoutText(rec *results.Record, e *results.Event) string {
-	const setting = "cluster-node-timeout"
-	millis, err := strconv.ParseFloat(rec.Target.Settings[setting], 64)
-	if err != nil || rec.Target.Mode != "cluster" || e.Unavailable == nil || timeline.Kind(e.Kind).Has(timeline.AsksReplica) {
+	timeout := product.ParseNodeTimeout(rec.Target.Settings[product.NodeTimeoutSetting])
+	if timeout == 0 || rec.Target.Mode != "cluster" || e.Unavailable == nil || timeline.Kind(e.Kind).Has(timeline.AsksReplica) {
 		return ""
 	}
 	orderly := e.Observed && e.Outage.Suspected == nil && e.Outage.Requests == 0
-	if e.Outage.Replica || orderly || (e.Successor != "" && *e.Unavailable < millis/1e3) {
+	if e.Outage.Replica || orderly || (e.Successor != "" && *e.Unavailable < timeout.Seconds()) {
 		return ""
 	}
-	return fmt.Sprintf("%s (%s)", setting, human.Millis(millis))
+	return fmt.Sprintf("%s (%s)", product.NodeTimeoutSetting, human.Millis(float64(timeout.Milliseconds())))
 }
 
 // writesText says whether an outage has lost acknowledged writes.

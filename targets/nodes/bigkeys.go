@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -187,16 +188,13 @@ func (n *Nodes) NodeTimeout(ctx context.Context, i int) time.Duration {
 }
 
 func (n node) nodeTimeout(ctx context.Context) time.Duration {
-	text, _ := n.setting(ctx, "cluster-node-timeout")
-	return ParseNodeTimeout(text)
+	text, _ := n.setting(ctx, product.NodeTimeoutSetting)
+	return TimeoutOrDefault(text)
 }
 
-// ParseNodeTimeout returns the value of cluster-node-timeout, or the default if text holds none.
-func ParseNodeTimeout(text string) time.Duration {
-	if millis, err := strconv.ParseInt(text, 10, 64); err == nil && millis > 0 {
-		return time.Duration(millis) * time.Millisecond
-	}
-	return usualTimeout
+// TimeoutOrDefault returns the value of cluster-node-timeout, or the default if text holds none.
+func TimeoutOrDefault(text string) time.Duration {
+	return cmp.Or(product.ParseNodeTimeout(text), usualTimeout)
 }
 
 // bigKeyCommands holds two commands for each type of key: one returns the number

@@ -63,7 +63,7 @@ func (c *cluster) promote(ctx context.Context, h handover) error {
 // PromotionLimit returns the longest time that a call of Promote or Failover may take.
 func (c *cluster) PromotionLimit(ctx context.Context) time.Duration {
 	about, _ := c.Nodes.Describe(ctx) // an unknown server counts as a Redis
-	timeout := nodes.ParseNodeTimeout(about.Settings[timeoutOption])
+	timeout := nodes.TimeoutOrDefault(about.Settings[timeoutOption])
 	backoff := product.Named(about.Product).ElectionBackoff(about.Version, timeout)
 	return promoteLimit + maxBackoffs*(usualOrderLasts+backoff) + maxHoldingOrders*(orderLasts(ctx, c.Nodes)-usualOrderLasts)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/app/engine/counters"
-	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/events/account"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/product"
@@ -98,7 +98,7 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	claim.Open = claim.Open || reshaped || withReplicas || (e.Participant != nil && !claim.Sliced) || e.WaitReplicas > 0 || e.rec.Partial != ""
 	claim.Open = claim.Open || m.lastWaits > 0
 	claim.Removes = claim.Removes || e.timeline.SendsCommands()
-	claim.OwnsKeys = !e.target.Shared() && !e.workload.Verbatim() && len(events.ObservedSlots(e.rec.Migrations...)) == 0
+	claim.OwnsKeys = !e.target.Shared() && !e.workload.Verbatim() && len(account.ObservedSlots(e.rec.Migrations...)) == 0
 	if claim.OwnsKeys && e.keepsPreload(claim) {
 		claim.Preloaded = e.workload.Preloaded()
 	}

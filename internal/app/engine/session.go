@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/app/engine/guard"
 	"slotbench/internal/app/engine/locks"
 	"slotbench/internal/app/engine/machine"
@@ -241,7 +241,7 @@ func (s *Session) TrialWithMigration(ctx context.Context, rate float64, warmup, 
 				}
 				return
 			}
-			next = events.Reversed(next)
+			next = plan.Reversed(next)
 		}
 	})
 	t, err := s.Trial(ctx, rate, warmup, length)
@@ -269,7 +269,7 @@ func (s *Session) PlanTrialMoves(slots int, strategy targets.Strategy) ([]target
 	e := s.e
 	settings := e.eventSettings()
 	settings.Strategy = cmp.Or(strategy, settings.Strategy)
-	moves, err := events.PlanMigration(e.target, settings, slots)
+	moves, err := plan.Migration(e.target, settings, slots)
 	if err != nil {
 		return nil, err
 	}

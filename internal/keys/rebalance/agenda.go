@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"time"
+
+	"slotbench/internal/base/lists"
 )
 
 // Agenda says when a cluster is checked and balanced.
@@ -23,7 +25,7 @@ const leastWork = time.Minute
 // was.
 func (a Agenda) Next(now, last time.Time) (Span, error) {
 	if !last.IsZero() {
-		now = later(now, last.Add(a.Every))
+		now = lists.Latest(now, last.Add(a.Every))
 	}
 	if len(a.Windows) == 0 {
 		return Span{Begin: now}, nil

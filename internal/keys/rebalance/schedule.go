@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"slotbench/internal/base/lists"
 )
 
 // Schedule says when slots move.
@@ -67,7 +69,7 @@ func NewSchedule(costs []float64, perSecond float64, windows []Window, start tim
 		if len(s.Spans) == maxSpans {
 			return nil, fmt.Errorf("the plan takes more than %d windows: use more or longer windows, or a higher rate", maxSpans)
 		}
-		if open, err = nextSpan(windows, later(open.End, work.End)); err != nil {
+		if open, err = nextSpan(windows, lists.Latest(open.End, work.End)); err != nil {
 			return nil, err
 		}
 		work = WorkSpan{Begin: open.Begin, End: open.Begin, First: i}
@@ -80,13 +82,6 @@ func NewSchedule(costs []float64, perSecond float64, windows []Window, start tim
 
 // maxSlotSeconds is how long moving one slot may take: 100 days.
 const maxSlotSeconds = 100 * 86400
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
 
 // nextSpan returns the first span of any window that is open at t or later.
 // Without windows, it returns a span that begins at t.

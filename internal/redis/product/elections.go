@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -27,4 +28,16 @@ func (p Product) ElectionBackoff(version string, nodeTimeout time.Duration) time
 func BackoffText(replica string, wait time.Duration) string {
 	return fmt.Sprintf("waiting %.0f s until %s can stand for election again, since a failover would now only hold writes",
 		math.Ceil(wait.Seconds()), replica)
+}
+
+// NodeTimeoutSetting says how long a node of a cluster may be silent before it counts as failed.
+const NodeTimeoutSetting = "cluster-node-timeout"
+
+// ParseNodeTimeout returns the value of NodeTimeoutSetting, or 0 if text holds none.
+func ParseNodeTimeout(text string) time.Duration {
+	millis, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || millis <= 0 {
+		return 0
+	}
+	return time.Duration(min(millis, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }

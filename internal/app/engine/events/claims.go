@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/app/engine/observed"
 	"slotbench/internal/base/await"
 )
@@ -15,7 +16,7 @@ import (
 func (r *Runner) claimSlots(s *step) {
 	r.claimsMu.Lock()
 	defer r.claimsMu.Unlock()
-	r.others.Claim(slotsOf(s.moves))
+	r.Others.Claim(plan.SlotsOf(s.Moves))
 	r.claims = append(r.claims, s)
 }
 
@@ -30,11 +31,11 @@ func (r *Runner) releaseSlots(ctx context.Context) {
 			going = append(going, s)
 			continue
 		}
-		_ = await.Pause(ctx, time.Until(s.ended.Add(observed.SeenWithin)))
-		r.others.Release(slotsOf(s.moves))
+		_ = await.Pause(ctx, time.Until(s.Ended.Add(observed.SeenWithin)))
+		r.Others.Release(plan.SlotsOf(s.Moves))
 	}
 	for _, s := range going { // they may share slots with the others
-		r.others.Claim(slotsOf(s.moves))
+		r.Others.Claim(plan.SlotsOf(s.Moves))
 	}
 	r.claims = going
 }

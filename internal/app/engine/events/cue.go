@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"slotbench/internal/app/engine/events/watch"
 	"slotbench/internal/load/timeline"
 	"slotbench/targets/nodes"
 )
@@ -21,12 +22,12 @@ type cue interface {
 func (r *Runner) cueOf(s *step, start time.Time) cue {
 	switch {
 	case s.Next:
-		nearProgram := s.Kind == timeline.Exec || (s.previous != nil && s.previous.Kind == timeline.Exec)
+		nearProgram := s.Kind == timeline.Exec || (s.Previous != nil && s.Previous.Kind == timeline.Exec)
 		return &nextCue{Runner: r, step: s, calm: calmWait{needsAgreement: nearProgram}}
 	case s.During:
 		return duringCue{Runner: r, step: s}
 	}
-	at, timed := s.Due(r.timeline.duration)
+	at, timed := s.Due(r.timeline.Duration())
 	return clockCue{Runner: r, step: s, start: start, at: at, timed: timed, requests: int64(float64(r.setup.Requests) * s.Share)}
 }
 
@@ -51,7 +52,7 @@ func (c clockCue) awaitLead(ctx context.Context) bool {
 
 func (c clockCue) awaitDue(ctx context.Context) bool {
 	if c.timed && c.requests == 0 {
-		c.step.due = c.start.Add(c.at)
+		c.step.DueAt = c.start.Add(c.at)
 	}
 	return c.await(ctx, c.at, c.requests)
 }
@@ -60,13 +61,13 @@ func (c clockCue) awaitDue(ctx context.Context) bool {
 func (c clockCue) checkAhead(ctx context.Context) {
 	s := c.step
 	cluster, can := c.target.Cluster.(nodes.AheadChecker)
-	if can && len(s.moves) > 0 && c.target.Attached() && c.setup.Mover == nil && c.await(ctx, c.at-checksLead, c.requests/4) {
-		cluster.CheckAhead(ctx, s.moves, s.strategy)
+	if can && len(s.Moves) > 0 && c.target.Attached() && c.setup.Mover == nil && c.await(ctx, c.at-checksLead, c.requests/4) {
+		cluster.CheckAhead(ctx, s.Moves, s.MovesBy)
 	}
 }
 
 func (c clockCue) await(ctx context.Context, at time.Duration, requests int64) bool {
-	return c.poll(ctx, eventPrecision, func() bool {
+	return c.Poll(ctx, eventPrecision, func() bool {
 		if requests > 0 && c.recorder.Live().Requests >= requests {
 			return true
 		}
@@ -85,8 +86,9 @@ type nextCue struct {
 }
 
 func (c *nextCue) awaitLead(ctx context.Context) bool {
-	for _, earlier := range c.step.awaited() {
-		if !c.poll(ctx, servePoll, earlier.over.Load) || !earlier.succeeded() {
+	for _, planned := range c.step.Awaited() {
+		earlier := c.timeline.steps[planned.Number-1]
+		if !c.Poll(ctx, watch.ServePoll, earlier.over.Load) || !earlier.succeeded() {
 			return false
 		}
 	}
@@ -95,7 +97,7 @@ func (c *nextCue) awaitLead(ctx context.Context) bool {
 
 func (c *nextCue) awaitDue(ctx context.Context) bool {
 	due := c.awaitCalm(ctx, &c.calm, c.step.Calm)
-	c.step.unrest = c.calm.ignored
+	c.step.Unrest = c.calm.ignored
 	return due
 }
 
@@ -106,19 +108,19 @@ type duringCue struct {
 }
 
 func (c duringCue) awaitLead(ctx context.Context) bool {
-	previous := c.step.previous
-	return c.poll(ctx, eventPrecision, func() bool { return previous.near.Load() || previous.over.Load() }) && previous.near.Load()
+	previous := c.step.earlier
+	return c.Poll(ctx, eventPrecision, func() bool { return previous.near.Load() || previous.over.Load() }) && previous.near.Load()
 }
 
 func (c duringCue) awaitDue(ctx context.Context) bool {
-	previous := c.step.previous
-	if !c.poll(ctx, eventPrecision, func() bool { return previous.underWay.Load() != nil || previous.over.Load() }) {
+	previous := c.step.earlier
+	if !c.Poll(ctx, eventPrecision, func() bool { return previous.underWay.Load() != nil || previous.over.Load() }) {
 		return false
 	}
 	since := previous.underWay.Load()
 	if since == nil {
 		return false
 	}
-	c.step.due = *since
+	c.step.DueAt = *since
 	return !previous.over.Load() || previous.succeeded()
 }

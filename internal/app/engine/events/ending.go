@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"slotbench/internal/app/engine/events/plan"
+	"slotbench/internal/app/engine/events/watch"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
 )
@@ -18,16 +20,16 @@ const Overtime = 10 * time.Minute
 // planned duration, and exactly for that if they have ended by then.
 func (r *Runner) EndWhenCalm(ctx context.Context, start time.Time, end *request.End) {
 	t := r.timeline
-	planned := t.duration
+	planned := t.Duration()
 	if t.IsSequence() {
 		planned = 0
 	}
-	r.observers.Go(func() {
-		endedInTime := r.poll(ctx, eventPrecision, func() bool { return t.allOver() || time.Since(start) >= planned }) && t.allOver()
-		if !endedInTime && planned > 0 && r.goesOn(ctx) {
+	r.Go(func() {
+		endedInTime := r.Poll(ctx, eventPrecision, func() bool { return t.allOver() || time.Since(start) >= planned }) && t.allOver()
+		if !endedInTime && planned > 0 && r.GoesOn(ctx) {
 			r.setup.Tell("the load goes on until its events have ended; --duration sets a fixed length")
 		}
-		if !r.poll(ctx, servePoll, t.allOver) {
+		if !r.Poll(ctx, watch.ServePoll, t.allOver) {
 			return
 		}
 		if endedInTime && !t.RunsPrograms() { // the effect of a program may follow its end
@@ -38,10 +40,6 @@ func (r *Runner) EndWhenCalm(ctx context.Context, start time.Time, end *request.
 	})
 }
 
-// eventsTail is how long the load continues after the last event in
-// EndWithEvents. It is long enough to measure the period after the event.
-const eventsTail = 2 * time.Second
-
 // longestTail limits the wait for redirects. At 500 requests a second to 1,000 moved slots, two
 // workers have then met 98 % of them.
 const longestTail = 16 * time.Second
@@ -49,13 +47,13 @@ const longestTail = 16 * time.Second
 // awaitLearnt waits until the migrations that are repeated for a p99 have caused no new redirect for
 // eventsTail. Otherwise a quick move would have fewer only because its load ends sooner.
 func (r *Runner) awaitLearnt(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, longestTail-eventsTail)
+	ctx, cancel := context.WithTimeout(ctx, longestTail-plan.EventsTail)
 	defer cancel()
 	for _, s := range r.timeline.steps {
-		if s.forP99 && s.learning != nil {
-			r.poll(ctx, clientsEvery, func() bool {
+		if s.ForP99 && s.learning != nil {
+			r.Poll(ctx, watch.ClientsEvery, func() bool {
 				_, latest := s.learning.count()
-				return time.Since(latest) >= eventsTail
+				return time.Since(latest) >= plan.EventsTail
 			})
 		}
 	}
@@ -64,9 +62,9 @@ func (r *Runner) awaitLearnt(ctx context.Context) {
 // EndWithEvents ends a load that began at start once the last event has finished and eventsTail
 // has passed.
 func (r *Runner) EndWithEvents(ctx context.Context, start time.Time, end *request.End) {
-	r.observers.Go(func() {
+	r.Go(func() {
 		r.done.Wait()
-		r.wait(context.WithoutCancel(ctx), eventsTail)
+		r.Wait(context.WithoutCancel(ctx), plan.EventsTail)
 		r.awaitLearnt(ctx)
 		end.Set(int64(time.Since(start)))
 	})

@@ -10,8 +10,8 @@ import (
 // Migrations returns the planned events that move slots.
 func (t *Timeline) Migrations() (all []exposure.Migration) {
 	for _, s := range t.steps {
-		if len(s.moves) > 0 {
-			all = append(all, exposure.Migration{Moves: s.moves, Strategy: s.strategy, Batch: s.Batch, Keep: s.Keep})
+		if len(s.Moves) > 0 {
+			all = append(all, exposure.Migration{Moves: s.Moves, Strategy: s.MovesBy, Batch: s.Batch, Keep: s.Keep})
 		}
 	}
 	return all
@@ -20,8 +20,8 @@ func (t *Timeline) Migrations() (all []exposure.Migration) {
 // MovedKeyByKey returns every move in which a slot was open.
 func (t *Timeline) MovedKeyByKey() (moved []targets.Moved) {
 	for _, s := range t.steps {
-		if s.strategy == targets.KeyByKey {
-			moved = append(moved, slices.Concat(s.passes...)...)
+		if s.MovesBy == targets.KeyByKey {
+			moved = append(moved, slices.Concat(s.Passes...)...)
 		}
 	}
 	return moved

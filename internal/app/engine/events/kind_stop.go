@@ -2,7 +2,6 @@ package events
 
 import (
 	"context"
-	"fmt"
 
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/load/timeline"
@@ -15,18 +14,11 @@ func init() { define(timeline.Stop, stopNode{}) }
 // even if the run is interrupted.
 type stopNode struct{}
 
-func (stopNode) plan(p *planner, s *step) error {
-	if err := p.needSignals(); err != nil {
-		return err
-	}
-	return p.onProcess(s)
-}
-
 func (stopNode) act(ctx context.Context, r *Runner, s *step) error {
 	if err := r.signal(ctx, s, targets.Pause); err != nil {
 		return err
 	}
-	r.wait(ctx, s.For)
+	r.Wait(ctx, s.For)
 	resuming, cancel := cleanup.Within(ctx, actLimit)
 	defer cancel()
 	if err := r.signal(resuming, s, targets.Resume); err != nil {
@@ -35,5 +27,3 @@ func (stopNode) act(ctx context.Context, r *Runner, s *step) error {
 	r.processBack(s)
 	return nil
 }
-
-func (stopNode) describe(s *step, _ float64) string { return fmt.Sprintf("SIGSTOP for %s", s.For) }

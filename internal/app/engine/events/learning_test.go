@@ -2,10 +2,12 @@ package events
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -38,20 +40,21 @@ func TestRedirectsOfOneMove(t *testing.T) {
 }
 
 func TestLoadGoesOnWhileClientsLearn(t *testing.T) {
-	for redirects, want := range map[int]time.Duration{0: eventsTail, 5: 5*time.Second + eventsTail, 60: longestTail} {
+	for redirects, want := range map[int]time.Duration{0: plan.EventsTail, 5: 5*time.Second + plan.EventsTail, 60: longestTail} {
 		synctest.Test(t, func(t *testing.T) {
-			s := &step{forP99: true, outcome: outcome{learning: newLearning(twoMoves, false)}}
-			r := &Runner{timeline: &Timeline{steps: []*step{s}}}
-			r.watching.Go(func() {
+			r, s := runnerOf(t, &plan.Step{ForP99: true})
+			s.learning = newLearning(twoMoves, false)
+			var load sync.WaitGroup
+			load.Go(func() {
 				for range redirects {
 					time.Sleep(time.Second)
 					s.learning.Record(0, &request.Request{Slot: 1, Outcome: request.Outcome{Node: 1}})
 				}
 			})
-			defer r.watching.Wait()
+			defer load.Wait()
 			began := time.Now()
 			r.EndWithEvents(t.Context(), began, new(request.End))
-			r.observers.Wait()
+			r.AwaitEnd()
 			if got := time.Since(began); got != want {
 				t.Errorf("with redirects for %d s, the load went on for %s, want %s", redirects, got, want)
 			}

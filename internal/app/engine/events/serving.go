@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/app/engine/events/watch"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
@@ -15,7 +16,6 @@ import (
 const (
 	actLimit   = 60 * time.Second // for starting, removing or failing over a node
 	serveLimit = 30 * time.Second // for a restarted node to serve requests again
-	servePoll  = 50 * time.Millisecond
 )
 
 // awaitServing polls r.serving until it returns nil.
@@ -25,7 +25,7 @@ func (r *Runner) awaitServing(ctx context.Context, started int) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, serveLimit)
 	defer cancel()
-	return await.Until(ctx, servePoll, func(ctx context.Context) error { return r.serving(ctx, started) })
+	return await.Until(ctx, watch.ServePoll, func(ctx context.Context) error { return r.serving(ctx, started) })
 }
 
 // serving returns nil if every running node reports that the cluster works. If
@@ -40,7 +40,7 @@ func (r *Runner) serving(ctx context.Context, started int) error {
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(info, "cluster_state:ok") && !r.nodes.anyDownBut(started) {
+		if !strings.Contains(info, "cluster_state:ok") && !r.nodes.AnyDownBut(started) {
 			return fmt.Errorf("node %d does not serve: %.100q", i, info)
 		}
 		return nil

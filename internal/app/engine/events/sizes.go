@@ -92,11 +92,11 @@ func (t *Timeline) sizesForMover(now []targets.NodeStats) map[slot.Slot]targets.
 // any, they remain what the target has reported.
 func (t *Timeline) FillMovedBytes(migrations []results.Migration) {
 	for _, s := range t.steps {
-		if s.migration == 0 || len(t.measured) == 0 {
+		if s.Migration == 0 || len(t.measured) == 0 {
 			continue
 		}
-		out := &migrations[s.migration-1]
-		bytes, estimated := movedBytes(t.measured, s.moved, out.Keys, s.ended)
+		out := &migrations[s.Migration-1]
+		bytes, estimated := movedBytes(t.measured, s.Moved, out.Keys, s.Ended)
 		out.Bytes = bytes
 		out.BytesMethod = "counted"
 		if estimated {

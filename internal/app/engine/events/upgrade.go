@@ -16,13 +16,13 @@ type upgrader interface {
 
 // server returns the address of the process that a step acts on.
 func (r *Runner) server(ctx context.Context, s *step) (_ slot.Node, known bool) {
-	if s.standby != nil {
-		return *s.standby, true
+	if s.Standby != nil {
+		return *s.Standby, true
 	}
-	if !r.nodes.isKnown(ctx, s.node) {
+	if !r.nodes.IsKnown(ctx, s.NodeIndex) {
 		return slot.Node{}, false
 	}
-	return r.nodes.slots.knownNodes()[s.node], true
+	return r.nodes.Slots.KnownNodes()[s.NodeIndex], true
 }
 
 // replaceBinary applies a step's binary= to its process, which must have ended.
@@ -44,16 +44,5 @@ func (r *Runner) readVersion(ctx context.Context, s *step) {
 		return
 	}
 	server, _ := r.server(ctx, s) // replaceBinary has found it
-	s.version, _ = r.target.Cluster.(upgrader).VersionOf(ctx, server)
-}
-
-// asVersion names the server that a step's binary= has started, to follow a verb; or returns "".
-func (s *step) asVersion() string {
-	switch {
-	case s.version != "":
-		return " as " + s.version
-	case s.Binary != "":
-		return " with " + s.Binary
-	}
-	return ""
+	s.Version, _ = r.target.Cluster.(upgrader).VersionOf(ctx, server)
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/lists"
+
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
@@ -24,7 +26,7 @@ type Extent struct {
 func (m *Migration) Extent() Extent {
 	e := Extent{
 		Before: m.ownersBefore, After: m.ownersAfter, From: m.from, To: m.to,
-		Began: m.began, Ended: later(m.ended, m.lastMove), UnderWay: m.underWay, Unfinished: m.unfinished,
+		Began: m.began, Ended: lists.Latest(m.ended, m.lastMove), UnderWay: m.underWay, Unfinished: m.unfinished,
 	}
 	if !m.startUnseen {
 		e.Earliest = earlier(m.began.Add(-m.resolution), m.quietUntil.Add(-m.firstGap))

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"slotbench/internal/base/lists"
+
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
@@ -112,8 +114,8 @@ func (h *history) activity() *Activity {
 	if h.current == nil {
 		return nil
 	}
-	advanced := later(h.current.lastMove, later(h.lastGoing, h.current.lastListed))
-	return &Activity{LastSign: later(h.lastSign, h.lastGoing), LastAdvance: advanced}
+	advanced := lists.Latest(h.current.lastMove, lists.Latest(h.lastGoing, h.current.lastListed))
+	return &Activity{LastSign: lists.Latest(h.lastSign, h.lastGoing), LastAdvance: advanced}
 }
 
 // noteFailover ends the redirects of the latest migrations if the view has shown a failover.
@@ -131,7 +133,7 @@ func (h *history) follow(now time.Time, moved, viewed bool) {
 	if h.current.pushed {
 		h.current.followPushed(now, h.listedBefore, h.listed, moved)
 	}
-	isQuiet := viewed && now.Sub(later(h.lastSign, h.lastGoing)) >= quietTime
+	isQuiet := viewed && now.Sub(lists.Latest(h.lastSign, h.lastGoing)) >= quietTime
 	if moved || h.handedOver { // requests that a handover has held end after it
 		h.current.released = now
 		isQuiet = false

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/lists"
+
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/product"
@@ -107,7 +109,7 @@ func (m *Migration) followPushed(now time.Time, before, l listing, moved bool) {
 	case len(l.copying) > 0:
 		m.copied = nodes.Moment{}
 	case unlisted, l.finished && before.isEmpty(), m.copied.Latest.IsZero() && (l.err == nil || l.finished):
-		m.copied = nodes.Moment{Earliest: later(before.at, m.quietUntil), Latest: now}
+		m.copied = nodes.Moment{Earliest: lists.Latest(before.at, m.quietUntil), Latest: now}
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/lists"
+
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -43,8 +45,8 @@ func (m *Migration) timeByLog(done, going []nodes.LoggedMigration, notBefore, la
 		end = nodes.Moment{Earliest: lastView, Latest: lastView}
 	case m.atomic: // the views narrow down a timestamp in whole seconds
 		m.unfinished = false
-		end.Latest = earlier(end.Latest, later(m.lastMove, end.Earliest))
-		end.Earliest = later(end.Earliest, earlier(m.lastMove.Add(-m.lastGap), end.Latest))
+		end.Latest = earlier(end.Latest, lists.Latest(m.lastMove, end.Earliest))
+		end.Earliest = lists.Latest(end.Earliest, earlier(m.lastMove.Add(-m.lastGap), end.Latest))
 		m.released = earlier(m.released, end.Latest.Add(busyInterval))
 	default:
 		end = nodes.Moment{Earliest: m.lastMove, Latest: m.lastMove}
@@ -68,10 +70,10 @@ func (m *Migration) timeByLog(done, going []nodes.LoggedMigration, notBefore, la
 	m.began = start.Earliest.Add(startMargin)
 	m.ended = end.Earliest.Add(endMargin)
 	if m.startUnseen || m.unfinished || m.resting { // a lower bound holds only what is certain
-		m.began = later(start.Latest, notBefore)
+		m.began = lists.Latest(start.Latest, notBefore)
 		m.ended = end.Earliest
 	}
-	m.ended = later(m.ended, m.began)
+	m.ended = lists.Latest(m.ended, m.began)
 }
 
 // extent returns the first start and the last end of some migrations.
@@ -79,20 +81,13 @@ func extent(tasks []nodes.LoggedMigration) (began, ended nodes.Moment) {
 	began = tasks[0].Began
 	for _, task := range tasks {
 		began = nodes.Moment{Earliest: earlier(began.Earliest, task.Began.Earliest), Latest: earlier(began.Latest, task.Began.Latest)}
-		ended = nodes.Moment{Earliest: later(ended.Earliest, task.Ended.Earliest), Latest: later(ended.Latest, task.Ended.Latest)}
+		ended = nodes.Moment{Earliest: lists.Latest(ended.Earliest, task.Ended.Earliest), Latest: lists.Latest(ended.Latest, task.Ended.Latest)}
 	}
 	return began, ended
 }
 
 func earlier(a, b time.Time) time.Time {
 	if b.Before(a) {
-		return b
-	}
-	return a
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
 		return b
 	}
 	return a

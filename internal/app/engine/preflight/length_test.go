@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/workloads"
 )
@@ -16,14 +16,14 @@ func TestLengthCoversTheWholeRun(t *testing.T) {
 	for name, c := range map[string]struct {
 		situation
 		roundTrip time.Duration
-		events    events.Forecast
+		events    plan.Forecast
 		seconds   float64 // besides the measurement
 	}{
 		"preload and clean-up": {situation: slow, seconds: 200},
 		"kept keys":            {situation: situation{holds: usersKey, rateLimit: 1, flags: flags{Keep: true}}, seconds: 100},
 		"inserted keys":        {situation: situation{holds: usersKey, rateLimit: 1, preset: "ycsb-d"}, seconds: 250},
 		"distant checks":       {roundTrip: time.Second, seconds: 140},
-		"events":               {situation: slow, events: events.Forecast{End: 110, Rollback: 50, ReadBackKeys: 30}, seconds: 380},
+		"events":               {situation: slow, events: plan.Forecast{End: 110, Rollback: 50, ReadBackKeys: 30}, seconds: 380},
 		"counted requests":     {situation: situation{phase: preflight.Phase{Requests: 510}}, roundTrip: time.Second, seconds: 640},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/engine/events"
+	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
@@ -189,9 +189,9 @@ func (s *Statement) MostRollbackSeconds() float64 {
 }
 
 // PreloadIn returns about what the preload writes to some slots.
-func (r *Run) PreloadIn(slots []slot.Slot) events.Volume {
+func (r *Run) PreloadIn(slots []slot.Slot) plan.Volume {
 	if len(slots) == 0 {
-		return events.Volume{}
+		return plan.Volume{}
 	}
 	wanted := map[slot.Slot]bool{}
 	for _, s := range slots {
@@ -199,9 +199,9 @@ func (r *Run) PreloadIn(slots []slot.Slot) events.Volume {
 	}
 	w, count := r.Workload, r.Target.Topology.Count()
 	if _, generated := r.Demand.(OfWorkload); !generated || w.HasCommands() {
-		return events.Volume{Keys: float64(r.preloadRequests()) * float64(len(wanted)) / float64(count)}
+		return plan.Volume{Keys: float64(r.preloadRequests()) * float64(len(wanted)) / float64(count)}
 	}
-	var v events.Volume
+	var v plan.Volume
 	for _, f := range w.Footprints() {
 		step := max(1, f.Keys/placedSamples)
 		for i := int64(0); i < f.Keys && f.Preload > 0; i += step {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -176,8 +175,8 @@ func (e *Experiment) askServers(ctx context.Context, s *source) error {
 		if about.Can.Migrate && !s.Standalone {
 			s.Atomic = new(slices.Contains(about.Can.Strategies, targets.Atomic))
 		}
-		if millis, err := strconv.ParseFloat(about.Settings["cluster-node-timeout"], 64); err == nil && millis > 0 {
-			s.NodeTimeoutSeconds = new(millis / 1e3)
+		if timeout := product.ParseNodeTimeout(about.Settings[product.NodeTimeoutSetting]); timeout > 0 {
+			s.NodeTimeoutSeconds = new(timeout.Seconds())
 		}
 	}
 	if !s.Standalone {

@@ -1,0 +1,13 @@
+package plan
+
+import (
+	"slotbench/internal/base/notice"
+)
+
+// The notices about events that will not go as the user may expect.
+var (
+	planDoubt          = notice.Define("plan_doubt", notice.Warning)
+	noFailoverExpected = notice.Define("no_failover_expected", notice.Warning, "downtime")
+	// EventLate says that an event will begin late, or did.
+	EventLate = notice.Define("event_late", notice.Warning)
+)
