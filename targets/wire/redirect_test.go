@@ -2,8 +2,11 @@ package wire
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+
+	"slotbench/internal/redis/roster"
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
@@ -284,5 +287,30 @@ func TestOtherSlotCounts(t *testing.T) {
 			}
 		}
 		b.close()
+	}
+}
+
+// A new server answers for all slots of node 0. Only if it was its replica does one MOVED tell that.
+func TestAMovedWithinAShardMovesAllItsSlots(t *testing.T) {
+	for replicaOf, wantSlots := range map[string]int{"first": int(slot.DefaultCount), "": 1} {
+		tgt := simTarget(1, true)
+		s := newSimOf(t, tgt, Options{})
+		s.core.book.roster = roster.New([]roster.Member{
+			{Node: slot.Node{Host: "10.0.0.1", Port: 7000, ID: "first"}},
+			{Node: slot.Node{Host: "10.0.0.1", Port: 7001, ID: "second"}, Of: replicaOf},
+		})
+		c := simulateCluster(s)
+		c.owners = func(slot.Slot) int32 { return 1 }
+		s.serve = func(k *conn, command []string) (string, int64) {
+			if command[0] == "CLUSTER" {
+				return "+" + []string{"first", "second"}[k.node.index] + "\r\n", s.now
+			}
+			return c.serve(k, command)
+		}
+		s.begin(oneKey("a", 1, false))
+		s.run()
+		if got := len(slices.DeleteFunc(slices.Clone(s.core.owners), func(owner int16) bool { return owner != 1 })); got != wantSlots {
+			t.Errorf("a replica of %q: %d slots have moved, want %d", replicaOf, got, wantSlots)
+		}
 	}
 }
