@@ -24,6 +24,9 @@ func TestTakeover(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if seen, err := c.Observe(ctx, 0, 0); err != nil || seen.Successor != "" {
+			t.Errorf("%d primaries: Observe = %+v, %v before the takeover", primaries, seen, err)
+		}
 		d.Takeover(primaries)
 		successor := d.Nodes[primaries].Addr()
 
@@ -38,6 +41,9 @@ func TestTakeover(t *testing.T) {
 		}
 		if s := c.Switches(); len(s) != 1 || s[0].From != d.Nodes[0].Addr() || s[0].To != successor {
 			t.Errorf("%d primaries: Switches = %+v, want the takeover", primaries, s)
+		}
+		if seen, err := c.Observe(ctx, 0, 0); err != nil || seen.Successor != successor {
+			t.Errorf("%d primaries: Observe = %+v, %v; want the successor %s", primaries, seen, err, successor)
 		}
 		if err := c.Push(ctx, before); !errors.Is(err, dflycluster.ErrRefused) {
 			t.Errorf("%d primaries: Push of the old configuration = %v, want a refusal", primaries, err)

@@ -176,6 +176,8 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 		return d, err
 	}
 	d.Can.Strategies = nil
+	d.Can.Cannot["failover"] = "Dragonfly has no CLUSTER FAILOVER. Send REPLTAKEOVER to a replica with a step such as " +
+		"'exec redis-cli -e -h $SLOTBENCH_REPLICA_HOST0 -p $SLOTBENCH_REPLICA_PORT0 REPLTAKEOVER 10'"
 	describePersistence(d.Can.Cannot, c.fileless)
 	if c.emulated {
 		const why = "an emulated cluster has one node"
@@ -184,7 +186,7 @@ func (c *cluster) Describe(ctx context.Context) (targets.Description, error) {
 		d.CrossSlot = true
 		return d, nil
 	}
-	if !d.Can.Migrate {
+	if !d.Can.Migrate && !c.Launched { // a launched one may get a second node
 		return d, nil
 	}
 	if _, err := c.closedConfiguration(ctx); err != nil {

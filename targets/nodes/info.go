@@ -103,7 +103,7 @@ func (n *Nodes) Describe(ctx context.Context) (targets.Description, error) {
 	if n.options.Cluster {
 		d.Mode = "cluster"
 		d.Can.Migrate = (len(n.all()) > 1 || n.options.FirstOfSeveral) && n.options.DB == 0
-		if d.Can.Migrate {
+		if d.Can.Migrate || n.Temporary { // a launched cluster may get its second node from an event
 			if d.Can.Strategies, _, err = n.strategies(ctx, targets.Atomic); err != nil {
 				return d, err
 			}

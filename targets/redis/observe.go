@@ -42,7 +42,7 @@ func (c *cluster) Observe(ctx context.Context, node int, s slot.Slot) (targets.S
 		}
 		ask = append(ask, func() (targets.Sighting, error) {
 			view, err := c.Nodes.View(ctx, i)
-			return sightingIn(view, list[node].ID, s), err
+			return sightingIn(view, list[node], s), err
 		}, func() (targets.Sighting, error) {
 			info, err := c.Nodes.ClusterInfo(ctx, i)
 			return targets.Sighting{Epoch: info.Int("cluster_current_epoch")}, err
@@ -71,7 +71,7 @@ func (c *cluster) observeByReplicas(ctx context.Context, node slot.Node, s slot.
 				return targets.Sighting{}, err
 			}
 			info, err := one.ClusterInfo(ctx, 0)
-			seen := sightingIn(view, node.ID, s)
+			seen := sightingIn(view, node, s)
 			seen.Epoch = info.Int("cluster_current_epoch")
 			return seen, err
 		})
@@ -99,13 +99,13 @@ func askAll(about slot.Node, ask []func() (targets.Sighting, error)) (all target
 	return all, nil
 }
 
-// sightingIn returns what a view says about the node with the given id, and
-// about the owner of slot s. It notes that a successor has stood for election.
-func sightingIn(view nodes.View, id string, s slot.Slot) (seen targets.Sighting) {
-	flags := view.Statuses[id].Flags
+// sightingIn returns what a view says about a node, and about the owner of slot s. It notes that a
+// successor has stood for election. A server that has restarted with another id is not its own successor.
+func sightingIn(view nodes.View, node slot.Node, s slot.Slot) (seen targets.Sighting) {
+	flags := view.Statuses[node.ID].Flags
 	seen.Agreed = slices.Contains(flags, "fail")
 	seen.Suspected = seen.Agreed || slices.Contains(flags, "fail?")
-	if owner, known := view.Primary(view.Owner(s)); known && owner.ID != id {
+	if owner, known := view.Primary(view.Owner(s)); known && owner.ID != node.ID && owner.Addr() != node.Addr() {
 		seen.Successor = owner.Addr()
 		elections.note(owner.ID, time.Now())
 	}

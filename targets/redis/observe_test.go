@@ -28,7 +28,7 @@ func TestSightings(t *testing.T) {
 			targets.Sighting{Successor: "127.0.0.1:3"}},
 	} {
 		view, err := clusternodes.ParseView(test.text, "h")
-		if got := sightingIn(view, "a", 5); err != nil || got != test.want {
+		if got := sightingIn(view, slot.Node{ID: "a"}, 5); err != nil || got != test.want {
 			t.Errorf("%s: %+v, %v; want %+v", name, got, err, test.want)
 		}
 	}
@@ -55,7 +55,7 @@ func FuzzSighting(f *testing.F) {
 	f.Add("a 127.0.0.1:1@11 myself,master,fail? - 0 0 1 connected 0-8191\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		view, err := clusternodes.ParseView(text, "h")
-		if seen := sightingIn(view, "a", 5); err == nil && seen.Agreed && !seen.Suspected {
+		if seen := sightingIn(view, slot.Node{ID: "a"}, 5); err == nil && seen.Agreed && !seen.Suspected {
 			t.Errorf("%q: got %+v, want Suspected whenever Agreed is set", text, seen)
 		}
 	})

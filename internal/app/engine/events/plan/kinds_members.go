@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"slotbench/internal/redis/product"
+
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/targets"
 )
@@ -73,6 +75,9 @@ func (p *planner) failover(s *Step) error {
 
 // failoverAdvice says what a system needs for a failover.
 func failoverAdvice(target targetstate.Target) string {
+	if target.IsCluster() && product.Named(target.About.Product).DflyCluster { // replicas would not help
+		return ""
+	}
 	if !target.Attached() && !target.IsCluster() {
 		return "; one local Redis or Valkey needs --server-arg 'cluster-enabled yes' and a replica"
 	}
