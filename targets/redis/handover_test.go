@@ -20,3 +20,13 @@ func TestSuccessiveFailoversAreReversedAsOne(t *testing.T) {
 		}
 	}
 }
+
+// Somebody has failed a over to b. x is the primary of another shard, and c has never been one.
+func TestAFailBackIsNotUndone(t *testing.T) {
+	topology := slot.NewTopology(slot.DefaultCount, []slot.Node{{ID: "a"}, {ID: "x"}, {ID: "b"}})
+	for pair, want := range map[string]bool{"ba": true, "bc": false, "ab": false} {
+		if got := (handover{from: slot.Node{ID: pair[:1]}, to: slot.Node{ID: pair[1:]}}).leadsBack(topology); got != want {
+			t.Errorf("%s leads back: %t, want %t", pair, got, want)
+		}
+	}
+}
