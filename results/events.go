@@ -67,8 +67,8 @@ type Outage struct {
 	// UnavailableAtMost is set if requests were slow for longer than Event.Unavailable, and nothing
 	// tells whether the outage held them. Its length then lies between the two.
 	UnavailableAtMost *float64 `json:"unavailable_at_most_seconds,omitempty" csv:"-"`
-	// WritesHeld reports whether Event.Unavailable is the time for which the primary held writes
-	// in an orderly failover, as the pause probe measured it.
+	// WritesHeld reports whether Event.Unavailable is the time for which the primary held writes,
+	// as the pause probe measured it.
 	WritesHeld bool `json:"writes_held,omitempty" csv:"-"`
 	// Replica reports whether the node was a replica. Its absence has no stages of a failover.
 	Replica bool `json:"replica,omitempty" csv:"-"`
@@ -93,6 +93,9 @@ type Outage struct {
 	// being served again, because the clients had not yet switched to the
 	// new owner.
 	Late *float64 `json:"clients_late_seconds,omitempty"`
+	// TimeoutSeconds is how long the load waited for a reply, if requests timed out. Clients
+	// leave a frozen primary only after that time.
+	TimeoutSeconds float64 `json:"timeout_seconds,omitempty" csv:"-"`
 
 	Returned   *float64 `json:"returned_seconds"` // the node answered again
 	ReturnedAs string   `json:"returned_as"`      // "primary" or "replica"; "": it did not return

@@ -180,6 +180,8 @@ type Integrity struct {
 	// Unchecked is the number of keys that could not be read or would not show a lost write,
 	// plus the writes that were not tracked. With any of them, Lost is a lower bound.
 	Unchecked int64 `json:"unchecked,omitempty" csv:"-"`
+	// Overwritten is the part of Unchecked that was written again after an outage, which hides a loss.
+	Overwritten int64 `json:"overwritten,omitempty" csv:"-"`
 	// LeftOut is the number of migrated keys that were not checked, because the load may have deleted
 	// them, or they have a TTL and may have expired or been evicted. They make Lost no lower bound.
 	LeftOut int64 `json:"left_out,omitempty" csv:"-"`

@@ -152,6 +152,6 @@ func registerPreloadRate(f *pflag.FlagSet, to **float64) {
 
 func registerPauseProbes(f *pflag.FlagSet, interval *string) {
 	f.StringVar(interval, "pause-probes", "auto", "how often pause probes try the slots of an event, to measure their pause: "+
-		"auto (with at most a tenth of the load's rate, but at least every 50ms in a failover), off, or the `time` between two tries of a slot, such as 1ms")
+		"auto (with at most a tenth of the load's rate, but at least every 50ms in a failover or a program), off, or the `time` between two tries of a slot, such as 1ms")
 	cli.SetChoices(f, "pause-probes", "auto", "off")
 }

@@ -30,3 +30,22 @@ func TestAnOutageCountsItsLostIncrements(t *testing.T) {
 		}
 	}
 }
+
+func TestAFrozenPrimaryShowsTheTakeoverAndTheTimeout(t *testing.T) {
+	for promoted, want := range map[float64]string{
+		8:  "it served after 5.00 s, but the client waits for a silent node until --timeout (5.00 s)",
+		12: "the client needed another 100 ms to switch",
+	} {
+		o := &results.Outage{Promoted: &promoted, Served: new(12.1), Late: new(12.1 - promoted), TimeoutSeconds: 5}
+		if got := lateText(&results.Event{Unavailable: new(9.1), Outage: o}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestLossesOutsideAnOutageAreNotDenied(t *testing.T) {
+	rec := &results.Record{Events: []results.Event{{Outage: &results.Outage{LostWrites: new(int64(0))}}}, Integrity: &results.Integrity{Lost: 1769}}
+	if got := lossRemark(rec, &rec.Events[0]); strings.HasPrefix(got, "no key") {
+		t.Errorf("got %q beside 1,769 lost keys", got)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // worstOutage returns the event during which slots were unavailable the longest.
@@ -41,8 +42,11 @@ func isWorseOutage(e, than *results.Event) bool {
 func outageAct(rec *results.Record, e *results.Event) string {
 	if program := programOf(rec, e); program != "" {
 		verb := "losing "
-		if e.Successor != "" && e.Outage.Suspected == nil && e.Outage.Requests == 0 { // as after CLUSTER FAILOVER
+		switch orderly := e.Outage.WritesHeld || (e.Outage.Suspected == nil && e.Outage.Requests == 0); {
+		case orderly && e.Successor != "": // as after CLUSTER FAILOVER
 			verb = "failing over "
+		case e.Outage.WritesHeld:
+			verb = "pausing "
 		}
 		return verb + cmp.Or(e.Target, "a node") + " through " + program
 	}
@@ -133,10 +137,21 @@ func takeoverText(rec *results.Record, e *results.Event) string {
 	case timeout != "" && e.Target != timeline.EveryNode:
 		parts = append(parts, "no failover was seen; a replica takes over only after "+timeout)
 	}
-	if late := e.Outage.Late; late != nil && *late > e.Outage.StagesBy {
-		parts = append(parts, fmt.Sprintf("the client needed another %s to switch", human.Seconds(*late)))
+	return clauses(append(parts, lateText(e))...)
+}
+
+// lateText says how much longer an outage was for the load than for the servers, or returns "".
+func lateText(e *results.Event) string {
+	o := e.Outage
+	if o.Late == nil || *o.Late <= o.StagesBy {
+		return ""
 	}
-	return clauses(parts...)
+	if o.TimeoutSeconds > 0 && o.Promoted != nil && o.Served != nil && *o.Served-*o.Promoted > assess.NotableWait.Seconds() {
+		takeover := max(0, orZero(e.Unavailable)-(*o.Served-*o.Promoted))
+		return fmt.Sprintf("it served after %s, but the client waits for a silent node until --timeout (%s)",
+			human.Seconds(takeover), human.Seconds(o.TimeoutSeconds))
+	}
+	return fmt.Sprintf("the client needed another %s to switch", human.Seconds(*o.Late))
 }
 
 // nodeTimeoutText returns the setting that a cluster waits for before it replaces a

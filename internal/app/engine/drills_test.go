@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/app/engine/events"
+
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
@@ -202,8 +204,11 @@ func TestThePauseOfAFailoverIsDowntime(t *testing.T) {
 			plan.PauseProbe = 0
 			plan.Rate = 10
 			refuse := func(r *request.Request) string {
-				if r.Write && (cluster.holds.Load() || !mayWrite) {
-					return "ERR"
+				switch {
+				case r.Write && !mayWrite:
+					return "NOPERM"
+				case r.Write && cluster.holds.Load():
+					return "READONLY"
 				}
 				return ""
 			}
@@ -220,4 +225,18 @@ func TestThePauseOfAFailoverIsDowntime(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestEveryStepOfALongDrillHasAProbe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		steps := slices.Repeat([]string{"failover node=0"}, events.MaxProbedEvents+2)
+		plan := drilled{Cluster: fake.NewCluster(2, true)}.plan(t, strings.Join(steps, "; "))
+		plan.PauseProbe = 0
+		plan.Duration = time.Duration(2*len(steps)+2) * time.Second
+		for i, e := range mustRun(t, t.Context(), plan).Events {
+			if e.PauseMillis == nil {
+				t.Errorf("step %d has no pause", i+1)
+			}
+		}
+	})
 }

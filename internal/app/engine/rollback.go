@@ -45,6 +45,7 @@ func (e *engine) rollBack(ctx context.Context) {
 	}
 	e.watch.Enter(progress.Restoring, 0, 0, nil)
 	e.changes.AwaitOnePrimary(ctx)
+	e.changes.ExpectSuccessor(e.timeline.Successor())
 	e.changes.RemoveKeys(ctx, e.traffic.removeKeys)
 	e.changes.RollBack(ctx)
 	for _, keys := range e.timeline.LeftProbeKeys() {

@@ -206,6 +206,7 @@ func TestOutageAfterAProgram(t *testing.T) {
 }
 
 // TestStallAfterAProgram freezes the cluster a second after a program, so that requests wait and none fails.
+// No probe runs, so only the load shows that.
 func TestStallAfterAProgram(t *testing.T) {
 	for lasts, isOutage := range map[time.Duration]bool{200 * time.Millisecond: false, 1500 * time.Millisecond: true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -216,6 +217,7 @@ func TestStallAfterAProgram(t *testing.T) {
 			plan.Warmup = 0
 			plan.Extends = true
 			plan.Events = parseEvents(t, "at=1s exec true")
+			plan.PauseProbe = NoPauseProbes
 			plan.Hooks.Folder = t.TempDir()
 			var due atomic.Bool
 			plan.Hooks.Log = func(line string) {

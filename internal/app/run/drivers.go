@@ -135,6 +135,9 @@ func (s *Setup) connect(cluster targets.Cluster) {
 	}
 }
 
+// probePatience lets a pause probe outlast any outage. It ends with its step, or with the load.
+const probePatience = 24 * time.Hour
+
 // openDriver opens the driver for a role.
 func (s *Setup) openDriver(access targets.Access, t *slot.Topology, role engine.Role) (request.Driver, error) {
 	if role == engine.RoleLoad {
@@ -150,6 +153,9 @@ func (s *Setup) openDriver(access targets.Access, t *slot.Topology, role engine.
 		}
 	}
 	options := s.wireOptions(len(t.Nodes), role)
+	if role == engine.RolePause {
+		options.GoneAfter = probePatience
+	}
 	if simulated, ok := s.Plan.Cluster.(system.Simulated); ok {
 		return simulated.OpenDriver(access, options.Timeout), nil
 	}

@@ -27,7 +27,7 @@ func (c backingOff) ElectionWait(_ context.Context, node int) (slot.Node, time.D
 
 // failingBack returns a failover of node 0, which node 3 has replaced.
 func failingBack(t *testing.T, wait time.Duration) (*Runner, *step) {
-	r, s := runnerOf(t, &plan.Step{Event: timeline.Event{Kind: timeline.Failover}})
+	r, s := runnerOf(&plan.Step{Event: timeline.Event{Kind: timeline.Failover}})
 	r.target.Cluster = backingOff{wait: wait}
 	r.nodes.Slots.Replace(0, 3)
 	return r, s

@@ -42,7 +42,7 @@ func TestRedirectsOfOneMove(t *testing.T) {
 func TestLoadGoesOnWhileClientsLearn(t *testing.T) {
 	for redirects, want := range map[int]time.Duration{0: plan.EventsTail, 5: 5*time.Second + plan.EventsTail, 60: longestTail} {
 		synctest.Test(t, func(t *testing.T) {
-			r, s := runnerOf(t, &plan.Step{ForP99: true})
+			r, s := runnerOf(&plan.Step{ForP99: true})
 			s.learning = newLearning(twoMoves, false)
 			var load sync.WaitGroup
 			load.Go(func() {

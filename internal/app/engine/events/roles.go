@@ -34,7 +34,9 @@ func (r *Runner) findRoles(ctx context.Context, s *step) error {
 	case s.Kind.Has(timeline.Silences):
 		_, primary := r.shardNow(ctx, s)
 		s.OnReplica = s.NodeIndex != primary
-	case s.Kind.Has(timeline.AsksReplica):
+	case s.HandsOver && r.target.FailsOverBySentinel():
+		s.NodeIndex = r.nodes.Slots.PrimaryOf(s.NodeIndex)
+	case s.HandsOver:
 		if now, primary := r.shardNow(ctx, s); primary != s.NodeIndex && r.hasReplaced(now[s.NodeIndex], now[primary]) {
 			s.NodeIndex = primary
 		}

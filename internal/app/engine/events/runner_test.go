@@ -17,16 +17,13 @@ import (
 )
 
 // runnerOf returns a runner with one step, in a measurement on three nodes that has just begun.
-func runnerOf(t *testing.T, planned *plan.Step) (*Runner, *step) {
+func runnerOf(planned *plan.Step) (*Runner, *step) {
 	planned.Number = 1
 	line := &Timeline{Plan: &plan.Plan{Steps: []*plan.Step{planned}}}
 	line.steps = newSteps(line.Steps)
 	line.WatchNodes(targetstate.Target{Topology: slot.Even(slot.DefaultCount, make([]slot.Node, 3))})
 	recorder := results.NewRecorder(results.RecorderOptions{Workers: 1, Ops: []string{"GET"}, Nodes: 3})
-	r, err := NewRunner(line, Setup{Options: watch.Options{Recorder: recorder, Workers: 1}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := NewRunner(line, Setup{Options: watch.Options{Recorder: recorder, Workers: 1}})
 	r.Clock.Begin(time.Now())
 	return r, line.steps[0]
 }
@@ -38,7 +35,7 @@ func measured(r *Runner) *metrics.Measurement {
 }
 
 func TestAFailoverWatchesNoSlotThatOthersHaveMoved(t *testing.T) {
-	r, s := runnerOf(t, &plan.Step{Event: timeline.Event{Kind: timeline.Failover}})
+	r, s := runnerOf(&plan.Step{Event: timeline.Event{Kind: timeline.Failover}})
 	r.Others = new(observed.Watch)
 	s.Telling = r.nodes.Slots.Owned(0)
 	r.nodes.NotePass(time.Now(), nil, []targets.Moved{{Move: targets.Move{Slot: 0, To: 1}, Started: time.Now()}}, false)

@@ -64,13 +64,13 @@ func TestGuardOfNodesThatComeBack(t *testing.T) {
 	}
 	a.ended[2] = true
 	for range 3 { // the target still returns the statistics that it read just before the process ended
-		if err := look(awayLimit / 4); err != nil {
+		if err := look(AwayLimit / 4); err != nil {
 			t.Fatal(err)
 		}
 		a.stats = []targets.NodeStats{{Addr: "a:1", PID: 1}, {}}
 	}
 	a.stats = []targets.NodeStats{{Addr: "a:1", PID: 1}, {Addr: "b:2", PID: 3}}
-	if err := look(awayLimit); err != nil {
+	if err := look(AwayLimit); err != nil {
 		t.Fatal("check failed although the node came back in time:", err)
 	}
 	a.ended[3] = true // the new process is also watched
@@ -79,7 +79,7 @@ func TestGuardOfNodesThatComeBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.owns = false // a replica now owns the node's slots
-	if err := look(2 * awayLimit); err != nil {
+	if err := look(2 * AwayLimit); err != nil {
 		t.Error("check failed although a replica serves the slots:", err)
 	}
 	a.owns = true

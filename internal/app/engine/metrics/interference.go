@@ -1,9 +1,12 @@
 package metrics
 
 import (
+	"slices"
+
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/human"
+	"slotbench/results"
 	"slotbench/results/tables"
 	"slotbench/targets"
 )
@@ -12,12 +15,13 @@ import (
 // each activity, it holds a function that returns how often it occurred, and
 // the text of a warning.
 var interference = []struct {
-	count          func(targets.NodeStats) int64 // occurrences since the server started; negative: unknown
-	kind           notice.Kind
-	text           string // its format, given the node's address and the counted noun
-	noun           string
-	causes         timeline.Traits // each event with this trait causes the activity once
-	normalForCache bool            // the activity is normal where evictions are expected
+	count           func(targets.NodeStats) int64 // occurrences since the server started; negative: unknown
+	kind            notice.Kind
+	text            string // its format, given the node's address and the counted noun
+	noun            string
+	causes          timeline.Traits // each event with this trait causes the activity once
+	followsFailover bool            // a former primary may do it in the full sync after a failover
+	normalForCache  bool            // the activity is normal where evictions are expected
 }{
 	{
 		count:  func(n targets.NodeStats) int64 { return n.ForkedSaves },
@@ -25,6 +29,8 @@ var interference = []struct {
 		text:   "node %s made %s in the measurement (RDB, AOF rewrite, full sync or atomic migration): this affects the latencies",
 		noun:   "fork",
 		causes: timeline.Forks,
+
+		followsFailover: true,
 	},
 	{
 		count:          func(n targets.NodeStats) int64 { return n.Evicted },
@@ -38,6 +44,8 @@ var interference = []struct {
 		kind:  serverFullSync,
 		text:  "node %s sent %s a full copy in the measurement: this affects the latencies",
 		noun:  "replica",
+
+		followsFailover: true,
 	},
 	{
 		count:  func(n targets.NodeStats) int64 { return n.AOFRewrites },
@@ -45,6 +53,8 @@ var interference = []struct {
 		text:   "node %s made %s of its append-only file in the measurement: this affects the latencies",
 		noun:   "rewrite",
 		causes: timeline.RewritesLog,
+
+		followsFailover: true,
 	},
 	{
 		// The counter does not tell the cause. Beside maxclients, protected mode rejects the
@@ -61,16 +71,20 @@ var interference = []struct {
 const stealWarning = 0.02
 
 // Interference warns if the servers or the machine did other work during the
-// measurement. It does not count what the run's own events caused; eventsOn returns
+// measurement. It does not count what the run's own events or a failover caused; eventsOn returns
 // how many events with a trait were carried out on a node.
-func (r Run) Interference(before, after []targets.NodeStats, stealShare float64,
+func (r Run) Interference(before, after []targets.NodeStats, stealShare float64, events []results.Event,
 	eventsOn func(node int, trait timeline.Traits) int64,
 ) (notices notice.List) {
 	for i, node := range before {
 		if i >= len(after) || after[i].Addr == "" {
 			continue
 		}
+		wasReplaced := slices.ContainsFunc(events, func(e results.Event) bool { return e.Target == node.Addr && e.Successor != "" })
 		for _, activity := range interference {
+			if activity.followsFailover && wasReplaced {
+				continue
+			}
 			first, last := activity.count(node), activity.count(after[i])
 			if more := last - first - eventsOn(i, activity.causes); first >= 0 && more > 0 {
 				kind := activity.kind

@@ -1,6 +1,10 @@
 package observed
 
-import "time"
+import (
+	"time"
+
+	"slotbench/results/assess"
+)
 
 // A primary that holds writes for a failover releases them at the takeover, before any reading
 // shows it. So the slowest requests are remembered with the time at which they ended.
@@ -8,7 +12,7 @@ import "time"
 const (
 	// stallStep is the shortest response time that is remembered. It is also by how much that must
 	// differ from the last one, since a command such as BLPOP is equally slow again and again.
-	stallStep = 500 * time.Millisecond
+	stallStep = assess.NotableWait
 	maxStalls = 10_000
 )
 

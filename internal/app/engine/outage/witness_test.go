@@ -124,3 +124,16 @@ func TestSeparateDisruptions(t *testing.T) {
 		t.Errorf("got %d callbacks and disruptions %+v, want 2 of each", begun, parts[0].Disruptions)
 	}
 }
+
+// A former primary holds a request from 1 s on. Its successor serves the others from 2 s until the load ends at 4 s.
+func TestARequestThatWasLeftBehindBeginsNoOutage(t *testing.T) {
+	l := newLoad(nil)
+	l.send(0, 0, 1000, request.OK, "")
+	l.send(0, 2000, 4000, request.OK, "")
+	held := request.Request{Due: 1000 * ms}
+	held.Outcome = request.Outcome{Status: request.TimedOut, Written: 1000 * ms, Done: 6000 * ms}
+	l.w.Record(0, &held)
+	if seen, _ := l.w.Parts(4000 * ms)[0].Within(0, 6000*ms); seen.Unfinished || seen.Nanos()/ms > 1010 || seen.Nanos()/ms < 990 {
+		t.Errorf("got %+v, want an outage of a second that has ended", seen)
+	}
+}

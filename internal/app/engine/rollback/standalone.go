@@ -8,7 +8,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
+
+	"slotbench/internal/redis/serverinfo"
 
 	"slotbench/internal/base/cleanup"
 	"slotbench/targets"
@@ -114,4 +117,27 @@ func (k *Tracker) removalAt(addr string) string {
 func (k *Tracker) nameMoved() bool {
 	cluster, ok := k.target.Cluster.(targets.SwitchReporter)
 	return ok && slices.ContainsFunc(cluster.Switches(), func(s targets.Switch) bool { return s.Name != "" })
+}
+
+// ExpectSuccessor names the server that holds the run's keys if a standalone primary is gone; "": none is known.
+func (k *Tracker) ExpectSuccessor(addr string) { k.successorAddr = addr }
+
+// standaloneSuccessor returns the address of the server that has taken a standalone primary's role, or "".
+// A demoted server refuses deletions, and names its primary.
+func (k *Tracker) standaloneSuccessor(ctx context.Context) string {
+	if k.server == nil || k.target.Cluster.Access().Primary != nil { // the target follows the primary by itself
+		return ""
+	}
+	ctx, cancel := cleanup.Within(ctx, askLimit)
+	defer cancel()
+	text, err := k.target.Cluster.Command(ctx, 0, "INFO", "replication")
+	if err != nil {
+		return k.successorAddr
+	}
+	info := serverinfo.Parse(text)
+	wasPrimary := len(k.target.Before) > 0 && !k.target.Before[0].Replica
+	if host := info["master_host"]; host != "" && wasPrimary {
+		return net.JoinHostPort(host, info["master_port"])
+	}
+	return ""
 }

@@ -16,13 +16,21 @@ type replaceable struct {
 	targets.Cluster
 	id       targets.Identity
 	switches []targets.Switch
+	info     string // "": it does not answer
+}
+
+func (c *replaceable) Command(context.Context, int, ...string) (string, error) {
+	if c.info == "" {
+		return "", context.DeadlineExceeded
+	}
+	return c.info, nil
 }
 
 func (c *replaceable) Identify(context.Context) (targets.Identity, error) { return c.id, nil }
 func (c *replaceable) Switches() []targets.Switch                         { return c.switches }
 
 func (c *replaceable) Access() targets.Access {
-	return targets.Access{Reach: func(string) string { return "127.0.0.2:1" }}
+	return targets.Access{Reach: func(addr string) string { return strings.Replace(addr, "db.test", "127.0.0.2", 1) }}
 }
 
 func (c *replaceable) Topology(context.Context) (*slot.Topology, error) {
@@ -76,5 +84,23 @@ func TestRemovalCommandAvoidsAMovedName(t *testing.T) {
 	k := NewTracker(targetstate.Target{Cluster: cluster}, &Pending{}, nil, "slotbench:1:")
 	if got := k.removalCommand(t.Context()); !strings.HasPrefix(got, "for n in 127.0.0.2:1;") {
 		t.Errorf("got %s, want the address that the run used", got)
+	}
+}
+
+func TestRemovalCommandNamesTheNewPrimary(t *testing.T) {
+	for info, want := range map[string]string{
+		"role:master\r\n": "db.test:1",
+		"role:slave\r\nmaster_host:10.0.0.2\r\nmaster_port:7\r\n": "10.0.0.2:7",
+		"": "replica.test:1",
+	} {
+		target := targetstate.Target{Cluster: &replaceable{info: info}, Before: make([]targets.NodeStats, 1)}
+		k := NewTracker(target, &Pending{}, nil, "slotbench:1:")
+		if err := k.LogServers(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		k.ExpectSuccessor("replica.test:1")
+		if got := k.removalCommand(t.Context()); !strings.HasPrefix(got, "for n in "+want+";") {
+			t.Errorf("%q: got %s, want %s", info, got, want)
+		}
 	}
 }

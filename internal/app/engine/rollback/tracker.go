@@ -31,12 +31,13 @@ type Tracker struct {
 	locks   *locks.Locks
 	prefix  string // of the run's keys
 
-	keepsNames bool               // see KeepNames
-	forgetKeys func()             // removes the line about the run's keys from pending; nil: there is none
-	server     *targets.Identity  // of a standalone target; nil: it is not checked
-	sentinel   *sentinelFailovers // nil: no event orders a failover from Sentinels
-	slotsTime  time.Duration      // see ExpectRollback
-	report     Report
+	keepsNames    bool               // see KeepNames
+	forgetKeys    func()             // removes the line about the run's keys from pending; nil: there is none
+	server        *targets.Identity  // of a standalone target; nil: it is not checked
+	successorAddr string             // see ExpectSuccessor
+	sentinel      *sentinelFailovers // nil: no event orders a failover from Sentinels
+	slotsTime     time.Duration      // see ExpectRollback
+	report        Report
 }
 
 // NewTracker returns the Tracker of a run whose keys begin with prefix.

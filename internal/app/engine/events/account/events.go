@@ -24,6 +24,7 @@ type Outcomes struct {
 // filler collects the Outcomes of one measurement.
 type filler struct {
 	*Facts
+	holds   []hold                  // of all probes, the longest first
 	effects map[*StepFacts][]effect // of each program, until its event has been added
 	out     Outcomes
 	notices notice.List
@@ -35,6 +36,7 @@ func Settle(facts *Facts) (Outcomes, notice.List) {
 	f := &filler{Facts: facts, effects: map[*StepFacts][]effect{}}
 	result := &facts.Measurement.Result
 	f.out = Outcomes{Events: []results.Event{}, Migrations: []results.Migration{}, Outside: result.Outside, Throughputs: result.Throughputs}
+	f.holds = f.heldWrites()
 	unexplained := f.creditObserved()
 	f.addStalls()
 	f.dropBystanders()
@@ -72,6 +74,15 @@ func (f *filler) fillEvents() {
 	}
 }
 
+// noteUnfinished marks the run's own failover if it was still holding writes when the load ended.
+func (f *filler) noteUnfinished(s *StepFacts, e *results.Event) {
+	orderly := s.HandsOver && e.Outage != nil && f.Target.IsCluster()
+	if orderly && s.Err == nil && s.Survey.Promoted.IsZero() && s.Ended.After(f.loadEnded(s)) {
+		e.Outage.Unfinished = true
+		e.Outage.Served = nil
+	}
+}
+
 // hasLostRequestsWithNode reports whether requests failed in a step that may have ended a node without
 // slots. That is no outage, but clients learn each slot's new owner only from a request for it, so a
 // few requests were still on their way to that node. The same holds for a replica that served reads.
@@ -82,7 +93,7 @@ func (f *filler) hasLostRequestsWithNode(s *StepFacts, event results.Event) bool
 	if event.During.Errors == 0 && (event.After == nil || event.After.Errors == 0) {
 		return false
 	}
-	if s.EndedReplica {
+	if f.NeedsReplicas && len(f.rollCallAfter(s).Replicas()) < len(s.RollCall.Replicas()) {
 		return f.Measurement.Result.Totals.Unknown > 0
 	}
 	for node := range f.Addrs {
@@ -126,7 +137,7 @@ func (f *filler) newEvent(s *StepFacts) results.Event {
 	if event.Detail == "" {
 		event.Detail = s.describe(event.Seconds)
 	}
-	if s.Probe != nil {
+	if s.Probe != nil && s.Kind != timeline.Exec { // while a program has had no effect, no gate may pass
 		probed := s.Probe.Result()
 		event.PauseMillis = probed.DuringMillis
 		event.PauseBefore = probed.BeforeMillis
@@ -134,10 +145,8 @@ func (f *filler) newEvent(s *StepFacts) results.Event {
 		event.ProbedSlots = len(s.Probe.Slots())
 	}
 	f.fillReplicaDowntime(s, &event)
-	f.fillHeldWrites(s, &event)
-	if s.Term {
-		allowForShutdown(&event, event.AtSeconds)
-	}
+	f.noteUnfinished(s, &event)
+	f.boundStep(s, &event)
 	return event
 }
 

@@ -43,6 +43,9 @@ type Facts struct {
 	Others  *observed.Watch  // has ended, and holds the migrations of others; nil: not watched
 	Levels  LevelSource      // nil: no readings were taken
 
+	LastCall watch.RollCall // after the load, if a program has run
+	Timeout  time.Duration  // the longest wait of the load for a reply; 0: unknown
+
 	NeedsReplicas bool // the load reads from replicas, or waits for them
 	OwnTimes      bool // an experiment has chosen the times of the events, and expects them to queue
 	OtherMover    bool // the cluster's own Migrate did not move the slots
@@ -91,13 +94,10 @@ type moveOutcome struct {
 
 // programOutcome is what became of a step that runs a program.
 type programOutcome struct {
-	Log      string    // path of its output; "": it has not been started
-	CutShort bool      // the user has interrupted it
-	Calmed   time.Time // when the cluster had become calm after it; zero: the load ended first
-	// If the load uses replicas, replicasBefore counts those that answered before the program, and
-	// endedReplica is set if fewer did when the cluster was calm again.
-	ReplicasBefore int
-	EndedReplica   bool
+	Log      string         // path of its output; "": it has not been started
+	CutShort bool           // the user has interrupted it
+	Calmed   time.Time      // when the cluster had become calm after it; zero: the load ended first
+	RollCall watch.RollCall // just before it
 }
 
 // onClock converts a time to the load driver's clock.
@@ -134,4 +134,15 @@ type Backoff struct {
 	Replica string
 	Wait    time.Duration
 	Until   time.Duration // from the start of the load
+}
+
+// rollCallAfter returns the first roll call since a program has begun.
+func (f *Facts) rollCallAfter(program *StepFacts) watch.RollCall {
+	first := f.LastCall
+	for _, s := range f.Steps {
+		if at := s.RollCall.At; at.After(program.Begun) && at.Before(first.At) {
+			first = s.RollCall
+		}
+	}
+	return first
 }

@@ -2,7 +2,6 @@ package account
 
 import (
 	"cmp"
-	"math"
 
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/base/lists"
@@ -51,19 +50,9 @@ func allowPartialOutage(e *results.Event, loadEndSeconds float64) {
 func addPartialOutage(e *results.Event, loadEndSeconds float64) {
 	from, until := failingSpan(e)
 	returned := min(lists.ValueOr(e.Outage.Returned, loadEndSeconds), loadEndSeconds)
-	wait := slowestSeconds(e.During)
-	frozen := e.Kind == string(timeline.Stop)
-	// A frozen replica holds its requests until it returns.
-	endsWithFreeze := frozen && math.Abs(until+wait-returned) <= waitToleranceSeconds
-	possible := until
-	switch {
-	case wait > 2*slowestSeconds(e.Before), endsWithFreeze && wait > usualSeconds(e.Before)+waitToleranceSeconds:
-		until += wait
-	case frozen:
-		possible = min(until+wait, returned)
-	case hasNewSlowest(e):
-		possible += wait
-	}
+	certain, most := replicaWait(e, until, returned)
+	possible := until + most
+	until += certain
 	unreplicated := e.Outage.ErrorKinds[request.ClassUnreplicated]
 	if unreplicated > 0 { // unlike min-replicas-to-write, WAIT notices the absence at once
 		from = e.AtSeconds

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/lists"
+
 	"slotbench/internal/app/engine/events/watch"
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/load/timeline"
@@ -12,34 +14,67 @@ import (
 	"slotbench/results"
 )
 
-// A program may freeze a node for less than the request timeout, as docker pause or CLIENT PAUSE
-// does. No request fails then, so nothing notices an outage during the load. The witness has the gap
-// all the same, and this file makes an outage of it afterwards.
+// A program may freeze a node for less than the request timeout, hold its writes, or restart it at
+// once. Nothing notices an outage during the load then. Its probe, the load's own requests or the next
+// roll call show it all the same, and this file makes an outage of it afterwards.
 
-// stall is a gap between the successful requests to one part of the slots.
+// stall is a period in which one part of the slots may not have been served.
 type stall struct {
-	part        int // index in filler.clients
+	part        int // index in Facts.Clients
 	from, until int64
 	failed      bool // requests failed in it, and did not only wait
+	seenBy      source
 }
+
+// source says who has seen a stall.
+type source int
+
+const (
+	byLoad source = iota
+	byProbe
+	byRollCall // the stall then only encloses the restart of a primary
+)
 
 func (s stall) length() time.Duration { return time.Duration(s.until - s.from) }
 
-// addStalls adds an outage for each long gap that a program may have caused, and that no other event explains.
+// addStalls adds an outage for each stall that a program may have caused, and that no other event explains.
 func (f *filler) addStalls() {
 	if f.Origin.IsZero() || !f.programRan() {
 		return
 	}
-	stalls := f.longestStallsFirst()
-	leastSeconds := f.usualStall(stalls).Seconds() + waitToleranceSeconds
-	for _, gap := range stalls {
+	held := lists.Map(f.holds, func(h hold) stall {
+		return stall{part: f.Parts.PartOf(h.slot), from: h.from, until: h.until, failed: h.failed, seenBy: byProbe}
+	})
+	gaps := f.longestStallsFirst()
+	usual := f.usualStall(gaps)
+	for _, gap := range slices.Concat(held, gaps, f.restarts()) {
 		began := f.Origin.Add(time.Duration(gap.from))
 		program := f.causeOf(began, began.Add(watch.ErrorLead))
-		if program == nil || gap.length().Seconds() <= leastSeconds || f.isMoving(program, gap) || f.isInOutage(gap) {
+		if program == nil || gap.part < 0 || !f.isDowntime(gap, program, usual) || f.isMoving(program, gap) || f.isInOutage(gap) {
 			continue
 		}
 		f.Outages = append(f.Outages, f.outageOf(gap, began))
 	}
+}
+
+// restarts returns the time from a program to the next roll call, for each primary that has got another
+// process in it. That may have been too quick for any request, and still have lost all keys.
+func (f *filler) restarts() (all []stall) {
+	for _, s := range f.Steps {
+		if s.Log == "" || !s.HaveClock {
+			continue
+		}
+		after := f.rollCallAfter(s)
+		for node, known := range f.Slots.KnownNodes() {
+			if !after.Restarted(known.Addr(), s.RollCall) {
+				continue
+			}
+			if owned := f.Slots.Held(after.At, after.At, node); len(owned) > 0 {
+				all = append(all, stall{part: f.Parts.PartOf(owned[len(owned)/2]), from: s.OpenAt, until: f.onClock(after.At), seenBy: byRollCall})
+			}
+		}
+	}
+	return all
 }
 
 // longestStallsFirst returns the gaps of all parts. Clients that wait for a frozen node send nothing to
@@ -67,6 +102,9 @@ func (f *filler) usualStall(stalls []stall) time.Duration {
 
 // isMoving reports whether slots moved during a gap, which is then a pause of that migration.
 func (f *filler) isMoving(program *StepFacts, gap stall) bool {
+	if gap.seenBy == byRollCall {
+		return false
+	}
 	from, until := *f.seconds(gap.from), *f.seconds(gap.until)
 	overlaps := func(at, seconds float64) bool { return at <= until && from <= at+seconds }
 	byProgram := func(e effect) bool { return overlaps(e.event.AtSeconds, e.event.Seconds) }
@@ -86,7 +124,9 @@ func (f *filler) isInOutage(gap stall) bool {
 		overlaps := gap.from <= to && from <= gap.until
 		isBystander := func(o *watch.Outage) bool { return &o.Period == s && f.isBystander(o) }
 		mayExplain := gap.until <= to+int64(outage.Patience) && (gap.failed || !slices.ContainsFunc(f.Outages, isBystander))
-		return overlaps && (f.partOf(s) == gap.part || mayExplain)
+		// Another node's outage can make any request fail, but only those of the load wait for it.
+		mayBeVictim := gap.seenBy == byLoad || gap.failed
+		return overlaps && (f.partOf(s) == gap.part || (mayBeVictim && mayExplain))
 	})
 }
 
@@ -112,5 +152,6 @@ func (f *filler) outageOf(gap stall, began time.Time) *watch.Outage {
 	s.OpenAt = gap.from
 	s.ShutAt = gap.until
 	s.Stalled = true
+	s.ProcessEnded = gap.seenBy == byRollCall
 	return s
 }

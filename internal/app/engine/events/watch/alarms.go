@@ -5,9 +5,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/outage"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets"
 )
 
 // The limits for detecting outages from the run's own requests. If the cause is
@@ -57,8 +55,8 @@ func (w *Watch) requestsFail(sent, done int64) {
 // watchClients looks for outages in the results of the run's own requests until
 // the load ends.
 func (w *Watch) watchClients(ctx context.Context) {
-	begun := time.Now()
-	noticed := begun
+	noticed := time.Now()
+	followed := noticed
 	for w.GoesOn(ctx) {
 		time.Sleep(ClientsEvery)
 		now, ok := w.Clock.At(time.Now())
@@ -69,7 +67,7 @@ func (w *Watch) watchClients(ctx context.Context) {
 			noticed = s.At.Add(1)
 			w.nodes.nodeAway(w.target.Topology.Owner(0), s.At, false)
 		}
-		w.noteSwitches(begun)
+		followed = w.noteSwitches(ctx, followed)
 		expected := w.expected.Load() // read before shutAt, which is set first
 		failing := w.failingNodes(ctx)
 		if raised := w.alarm.Load(); raised != nil && len(failing) == 0 && time.Since(raised.raised) > outage.Patience &&
@@ -97,46 +95,11 @@ func (w *Watch) failingNodes(ctx context.Context) map[int]int64 {
 		return nil
 	}
 	failing := map[int]int64{}
-	for shard, owned := range w.nodes.Slots.byShard() {
+	for shard, owned := range w.nodes.Slots.ByShard() {
 		node := w.nodes.Slots.PrimaryOf(shard)
 		if since, fails := w.Witness.FailingSince(w.nodes.Telling(owned)[0], after, unservedLeast); fails && w.nodes.IsKnown(ctx, node) {
 			failing[node] = since
 		}
 	}
 	return failing
-}
-
-// nodeReplaced records a failover that no event has caused, and that was too quick for the
-// requests to show it. Writes may be lost all the same. If the node has been away before, that
-// event or outage accounts for the failover, unless it was over by then.
-func (w *Watch) nodeReplaced(node int, after time.Time) {
-	wasAway := w.nodes.WasInterrupted(node) || w.nodes.HasBeenDown(node)
-	at, known := w.Clock.At(after)
-	isCalm := known && w.target.IsCluster() && w.expected.Load() == 0 && w.shutAt.Load() < at
-	if !wasAway || (isCalm && w.nodes.Slots.PrimaryOf(node) == node) {
-		w.nodes.nodeAway(node, after, false)
-	}
-}
-
-// noteSwitches records the failovers since a moment that the load has followed, as a Sentinel told it to.
-func (w *Watch) noteSwitches(since time.Time) {
-	cluster, ok := w.target.Cluster.(targets.SwitchReporter)
-	if !ok || w.target.IsCluster() { // there, the slot map shows them
-		return
-	}
-	for _, s := range cluster.Switches() {
-		if s.Name == "" && s.At.After(since) {
-			w.nodeReplaced(w.target.Topology.Owner(0), s.At)
-		}
-	}
-}
-
-// nameSwitchSince returns the first time since a moment that the load has followed the
-// target's name to another primary, or nil.
-func (w *Watch) nameSwitchSince(moment time.Time) *targets.Switch {
-	cluster, ok := w.target.Cluster.(targets.SwitchReporter)
-	if !ok {
-		return nil
-	}
-	return lists.Find(cluster.Switches(), func(s *targets.Switch) bool { return s.Name != "" && s.Refused == "" && !s.At.Before(moment) })
 }

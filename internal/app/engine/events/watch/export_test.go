@@ -28,6 +28,10 @@ func (w *Watch) NodeReplaced(node int, after time.Time) { w.nodeReplaced(node, a
 
 func (w *Watch) NoteChange(ctx context.Context, c observed.Change) { w.noteChange(ctx, c) }
 
+func (w *Watch) NoteSwitches(ctx context.Context, since time.Time) time.Time {
+	return w.noteSwitches(ctx, since)
+}
+
 func (w *Watch) FailingNodes(ctx context.Context) map[int]int64 { return w.failingNodes(ctx) }
 
 func (n *Nodes) NodeAway(node int, at time.Time, processEnded bool) {

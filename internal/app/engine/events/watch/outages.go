@@ -90,6 +90,13 @@ func (n *Nodes) AskAgain(ctx context.Context) {
 	}
 }
 
+// AnyEnded reports whether the process of a node has ended, and nobody serves its slots yet.
+func (n *Nodes) AnyEnded() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.ContainsFunc(n.outages, func(o *Outage) bool { return o.ProcessEnded && o.Ended.IsZero() })
+}
+
 // allOutages returns all outages so far.
 func (n *Nodes) allOutages() []*Outage {
 	n.mu.Lock()

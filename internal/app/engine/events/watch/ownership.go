@@ -71,10 +71,7 @@ func (n *Nodes) NotePass(began time.Time, moves []targets.Move, moved []targets.
 func (w *Watch) noteChange(ctx context.Context, c observed.Change) {
 	from := w.nodes.numberOf(ctx, c.From.ID, c.From.Addr())
 	if c.Failover {
-		if from >= 0 {
-			w.nodeReplaced(from, c.After)
-			w.nodes.noteSuccessor(ctx, from, c.To.Addr())
-		}
+		w.noteFailover(ctx, from, c.To.Addr(), c.After)
 		return
 	}
 	to := w.nodes.numberOf(ctx, c.To.ID, c.To.Addr())

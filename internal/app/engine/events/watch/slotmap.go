@@ -118,8 +118,8 @@ func (m *SlotMap) Owned(nodes ...int) (slots []slot.Slot) {
 	return slots
 }
 
-// byShard returns the slots of each shard that has some now, under the number of its first primary.
-func (m *SlotMap) byShard() map[int][]slot.Slot {
+// ByShard returns the slots of each shard that has some now, under the number of its first primary.
+func (m *SlotMap) ByShard() map[int][]slot.Slot {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	slots := map[int][]slot.Slot{}
