@@ -45,8 +45,14 @@ func expectedErrors(rec *results.Record) int64 {
 	if slices.ContainsFunc(rec.Events, func(e results.Event) bool { return (e.CausedBy > 0 && e.ToBeExpected) || endedEmptyNode(e) }) {
 		expected = min(expected, errorsOfOutageKinds(rec))
 	}
+	if slices.ContainsFunc(rec.Events, func(e results.Event) bool { return e.ToBeExpected && e.Successor != "" }) {
+		expected += rec.Totals.ErrorKinds[unblocked]
+	}
 	return min(expected, rec.Totals.Errors)
 }
+
+// unblocked is the error with which a demoted primary ends blocking commands. They were sent before the event's window.
+const unblocked = "UNBLOCKED"
 
 // endedEmptyNode reports whether an event has ended a node without slots, to which some requests were still on their way.
 func endedEmptyNode(e results.Event) bool {

@@ -38,6 +38,13 @@ func TestJudgeOutages(t *testing.T) {
 		"a failover that only delayed requests": {goodRecord, func(r *results.Record) {
 			r.Events = []results.Event{{Kind: "failover", Name: "failover", Target: "a:1", AtSeconds: 4, ToBeExpected: true, Unavailable: &away, Outage: &results.Outage{}}}
 		}, results.Valid, "unavailable for 1.5 s"},
+		"a failover that ended earlier blocking commands": {goodRecord, func(r *results.Record) {
+			r.Totals.Errors = 7
+			r.Totals.ErrorKinds = map[string]int64{"UNBLOCKED": 7}
+			r.Events = []results.Event{{
+				Kind: "failover", Name: "failover", Target: "a:1", Successor: "b:1", ToBeExpected: true, Unavailable: &away, Outage: &results.Outage{},
+			}}
+		}, results.Valid, "unavailable for 1.5 s"},
 		"changes not undone":        {goodRecord, func(r *results.Record) { r.LeftChanged = []string{"100 slots are on b:2"} }, results.Valid, "not as it was found: 100 slots"},
 		"p50 swings 600-fold":       {goodRecord, func(r *results.Record) { p50(r, 18, 22, 90_000) }, results.Unsteady, "swung between 150 µs and 90.0 ms"},
 		"p50 swings in an interval": {goodRecord, func(r *results.Record) { p50(r, 20, 21, 90_000) }, results.Unsteady, "swung"},

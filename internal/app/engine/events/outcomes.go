@@ -20,7 +20,7 @@ func (r *Runner) Outcomes(m *metrics.Measurement, addrs []string, driverFailed b
 	facts := account.Facts{
 		History: *r.timeline.History(), Planned: r.timeline.Plan, LastCall: r.timeline.lastCall, Timeout: r.setup.Timeout, Measurement: m, Addrs: addrs,
 		Parts: r.Witness.Division(), Others: r.Others, Levels: r.setup.Levels,
-		NeedsReplicas: r.setup.NeedsReplicas, OwnTimes: r.setup.OwnTimes, OtherMover: r.setup.Mover != nil,
+		NeedsReplicas: r.setup.NeedsReplicas, Blocks: r.setup.Blocks, OwnTimes: r.setup.OwnTimes, OtherMover: r.setup.Mover != nil,
 		Disturbed: r.nodes.Disturbed(), DriverFailed: driverFailed,
 	}
 	now := time.Now()

@@ -69,11 +69,15 @@ func (f *filler) fillClients(s *watch.Period, event *results.Event) {
 		part := f.Clients[i]
 		seen, found := part.Within(from, to)
 		spacing := float64(part.Spacing) / 1e9
+		if i == own && f.isOwnWait(s, seen) {
+			seen, found = outage.Disruption{}, false
+		}
 		if h := f.longestHold(s); i == own && h != nil {
 			if both, isLonger := h.extend(seen, f.hasFailed(s)); isLonger {
 				seen, found = both, true
 				began = min(began, *f.seconds(both.From))
-				if out.WritesHeld = !f.hasFailed(s); out.WritesHeld {
+				out.WritesHeld = !f.hasFailed(s) && !h.failed
+				if !f.hasFailed(s) {
 					spacing = h.resolutionSeconds / 2 // it counts once at each end
 				}
 			}

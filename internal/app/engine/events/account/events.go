@@ -137,7 +137,11 @@ func (f *filler) newEvent(s *StepFacts) results.Event {
 	if event.Detail == "" {
 		event.Detail = s.describe(event.Seconds)
 	}
-	if s.Probe != nil && s.Kind != timeline.Exec { // while a program has had no effect, no gate may pass
+	if s.Kind == timeline.Exec { // while a program has had no effect, it has no pause, and no gate may pass
+		if measuresHolds(s) && f.probeOverrulesLoad() {
+			event.ProbedSlots = len(s.Probe.Slots())
+		}
+	} else if s.Probe != nil {
 		probed := s.Probe.Result()
 		event.PauseMillis = probed.DuringMillis
 		event.PauseBefore = probed.BeforeMillis

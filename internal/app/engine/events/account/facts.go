@@ -47,6 +47,7 @@ type Facts struct {
 	Timeout  time.Duration  // the longest wait of the load for a reply; 0: unknown
 
 	NeedsReplicas bool // the load reads from replicas, or waits for them
+	Blocks        bool // it has commands that wait for other clients
 	OwnTimes      bool // an experiment has chosen the times of the events, and expects them to queue
 	OtherMover    bool // the cluster's own Migrate did not move the slots
 	Disturbed     bool // owners of slots may have changed in an unplanned way

@@ -75,26 +75,32 @@ func (f *filler) hasFailed(away *watch.Period) bool {
 	return silenced || away.ProcessEnded || !away.Survey.Suspected.IsZero() || len(away.CutOff) > 0
 }
 
-// hasMeasured reports whether a step's probe has written to a part often enough to measure held
-// writes. s may be nil.
-func hasMeasured(s *StepFacts, parts *outage.Division, part int) bool {
-	if s == nil || s.Probe == nil || part < 0 {
+// measuresHolds reports whether a step's probe has written often enough to measure held writes. s may be nil.
+func measuresHolds(s *StepFacts) bool {
+	if s == nil || s.Probe == nil {
 		return false
 	}
 	probed := s.Probe.Result()
+	return probed.Wrote && probed.ResolutionMillis/1e3 <= waitToleranceSeconds
+}
+
+// hasMeasured is measuresHolds for one part.
+func hasMeasured(s *StepFacts, parts *outage.Division, part int) bool {
 	isInPart := func(one slot.Slot) bool { return parts.PartOf(one) == part }
-	return probed.Wrote && probed.ResolutionMillis/1e3 <= waitToleranceSeconds && slices.ContainsFunc(s.Probe.Slots(), isInPart)
+	return part >= 0 && measuresHolds(s) && slices.ContainsFunc(s.Probe.Slots(), isInPart)
 }
 
 // fillProgramPause gives a program's outage the pause that the same event of the run's own would have.
 func (f *filler) fillProgramPause(o *watch.Outage, program *StepFacts, e *results.Event) {
-	if !hasMeasured(program, o.Parts, f.partOf(&o.Period)) {
+	h := f.longestHold(&o.Period)
+	missedIt := h == nil && lists.ValueOr(e.Unavailable, 0) > waitToleranceSeconds // as behind a proxy
+	if !hasMeasured(program, o.Parts, f.partOf(&o.Period)) || missedIt || (h != nil && h.unfinished) {
 		return
 	}
 	e.ProbedSlots = 1
 	e.PauseResolution = program.Probe.Result().ResolutionMillis
 	e.PauseMillis = new(e.PauseResolution)
-	if h := f.longestHold(&o.Period); h != nil { // it began at some time since the write before it
+	if h != nil { // it began at some time since the write before it
 		*e.PauseMillis += float64(h.until-h.from) / 1e6
 	}
 }

@@ -2,6 +2,7 @@ package account
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"slotbench/internal/app/engine/events/watch"
@@ -57,10 +58,26 @@ func (f *filler) isDowntime(gap stall, program *StepFacts, usual time.Duration) 
 		return true
 	case gap.seenBy == byProbe:
 		return gap.length() > assess.NotableWait
-	case !gap.failed && !f.NeedsReplicas && hasMeasured(program, f.Parts, gap.part):
+	case !gap.failed && f.probeOverrulesLoad() && hasMeasured(program, f.Parts, gap.part):
 		return false // the probe was served, or has the gap too
 	}
 	return gap.length() > usual+assess.NotableWait
+}
+
+// probeOverrulesLoad reports whether a wait of the load is no downtime if a probe was served meanwhile. A
+// single address may be a proxy with several servers, of which the probe's key reaches only one.
+func (f *filler) probeOverrulesLoad() bool {
+	return !f.NeedsReplicas && (f.Blocks || f.Target.IsCluster())
+}
+
+// isOwnWait reports whether the load's gap in an orderly failover may be that of commands which block. Some
+// of them always wait, so that any time without a reply looks like an outage. Only the probe can tell then.
+func (f *filler) isOwnWait(away *watch.Period, seen outage.Disruption) bool {
+	hasProbed := func(s *StepFacts) bool {
+		hasCaused := func(o *watch.Outage) bool { return &o.Period == away && o.Cause == s.Number }
+		return (&s.Period == away || slices.ContainsFunc(f.Outages, hasCaused)) && hasMeasured(s, away.Parts, f.partOf(away))
+	}
+	return f.Blocks && seen.Failed == 0 && !away.OnReplica && !f.NeedsReplicas && !f.hasFailed(away) && slices.ContainsFunc(f.Steps, hasProbed)
 }
 
 // replicaWait returns for how long requests have certainly, and at most, waited for a replica that

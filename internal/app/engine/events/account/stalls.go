@@ -42,6 +42,7 @@ func (f *filler) addStalls() {
 	if f.Origin.IsZero() || !f.programRan() {
 		return
 	}
+	f.Outages = lists.Where(f.Outages, func(o *watch.Outage) bool { return !f.joinEarlier(o) })
 	held := lists.Map(f.holds, func(h hold) stall {
 		return stall{part: f.Parts.PartOf(h.slot), from: h.from, until: h.until, failed: h.failed, seenBy: byProbe}
 	})
@@ -50,11 +51,51 @@ func (f *filler) addStalls() {
 	for _, gap := range slices.Concat(held, gaps, f.restarts()) {
 		began := f.Origin.Add(time.Duration(gap.from))
 		program := f.causeOf(began, began.Add(watch.ErrorLead))
-		if program == nil || gap.part < 0 || !f.isDowntime(gap, program, usual) || f.isMoving(program, gap) || f.isInOutage(gap) {
+		if program == nil || gap.part < 0 || f.isMoving(program, gap) || f.isInOutage(gap) {
 			continue
 		}
-		f.Outages = append(f.Outages, f.outageOf(gap, began))
+		if restart := f.restartAfter(gap, program); restart != nil {
+			restart.Begun = began
+			restart.FailsFrom = gap.from
+		} else if f.isDowntime(gap, program, usual) {
+			f.Outages = append(f.Outages, f.outageOf(gap, began))
+		}
 	}
+}
+
+// joinEarlier reports whether an outage is only the late discovery that a process has ended in an earlier
+// one of the same program. It then notes that in the earlier one.
+func (f *filler) joinEarlier(late *watch.Outage) bool {
+	program := f.causeOf(late.Begun, late.Noticed)
+	part := f.partOf(&late.Period)
+	if !late.ProcessEnded || !late.HaveClock || program == nil || part < 0 || late.Survey.Successor != "" {
+		return false
+	}
+	if seen, _ := f.Clients[part].Within(f.span(&late.Period)); seen.Failed > 0 {
+		return false
+	}
+	for _, o := range f.Outages {
+		if o.NodeIndex == late.NodeIndex && !o.ProcessEnded && o.Begun.Before(late.Begun) && f.causeOf(o.Begun, o.Noticed) == program {
+			o.ProcessEnded = true
+			return true
+		}
+	}
+	return false
+}
+
+// restartAfter returns the outage of which a gap with failed requests was the beginning, or nil. The run
+// may notice only later that a program has ended a process.
+func (f *filler) restartAfter(gap stall, program *StepFacts) *watch.Outage {
+	seen, _ := f.Clients[gap.part].Within(gap.from, gap.until)
+	if !gap.failed && seen.Failed == 0 {
+		return nil
+	}
+	for _, o := range f.Outages {
+		if o.ProcessEnded && o.HaveClock && o.FailsFrom > gap.from && f.partOf(&o.Period) == gap.part && f.causeOf(o.Begun, o.Noticed) == program {
+			return o
+		}
+	}
+	return nil
 }
 
 // restarts returns the time from a program to the next roll call, for each primary that has got another

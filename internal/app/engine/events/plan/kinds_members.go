@@ -79,7 +79,7 @@ func failoverAdvice(target targetstate.Target) string {
 		return ""
 	}
 	if !target.Attached() && !target.IsCluster() {
-		return "; one local Redis or Valkey needs --server-arg 'cluster-enabled yes' and a replica"
+		return "; " + clusterModeAdvice + " and a replica"
 	}
 	return "; its nodes need replicas"
 }

@@ -94,7 +94,11 @@ func (p *planner) needResize() error {
 	if p.target.About.Can.Resize {
 		return nil
 	}
-	return p.cannot("resize", "add and remove nodes", "")
+	advice := ""
+	if !p.target.Attached() && !p.target.IsCluster() {
+		advice = "; " + clusterModeAdvice
+	}
+	return p.cannot("resize", "add and remove nodes", advice)
 }
 
 // restartBefore returns the step that is due to have started a server of a step's shard by then, or nil.
@@ -118,3 +122,6 @@ func (p *planner) onNode(s *Step) (err error) {
 	}
 	return err
 }
+
+// clusterModeAdvice says how a single local server becomes a cluster.
+const clusterModeAdvice = "one local Redis or Valkey needs --server-arg 'cluster-enabled yes'"
