@@ -182,6 +182,8 @@ type Integrity struct {
 	Unchecked int64 `json:"unchecked,omitempty" csv:"-"`
 	// Overwritten is the part of Unchecked that was written again after an outage, which hides a loss.
 	Overwritten int64 `json:"overwritten,omitempty" csv:"-"`
+	// QueueDoubt says why the queues among Unchecked may have lost more jobs than were counted.
+	QueueDoubt string `json:"queue_doubt,omitempty" csv:"-"`
 	// LeftOut is the number of migrated keys that were not checked, because the load may have deleted
 	// them, or they have a TTL and may have expired or been evicted. They make Lost no lower bound.
 	LeftOut int64 `json:"left_out,omitempty" csv:"-"`

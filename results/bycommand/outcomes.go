@@ -37,7 +37,7 @@ func Outcomes(systems []System) human.Section {
 	section := human.Section{ID: OutcomesName, Gap: true, Table: t.Named(OutcomesName).WithoutEmpty()}
 	section.Notes = append(unmatchedNotes(runs), unlikeNotes(systems)...)
 	if slices.ContainsFunc(runs, hasUncountedRequests) {
-		section.Notes = append(section.Notes, human.Line{Text: uncountedNote})
+		section.Notes = append(section.Notes, human.Line{Text: uncountedNote(runs)})
 	}
 	if systems[0].Name != "" {
 		section.Title = "Outcomes by command"
@@ -47,12 +47,17 @@ func Outcomes(systems []System) human.Section {
 }
 
 // uncountedNote explains why a limiter may allow nothing: its quota was gone before the measurement.
-const uncountedNote = "Requests before the measurement are not counted, but may have changed the keys. " +
-	"To send none, use --rate N --warmup 0s."
+func uncountedNote(runs []*results.Record) string {
+	const note = "Requests before the measurement are not counted, but may have changed the keys. "
+	if slices.ContainsFunc(runs, func(rec *results.Record) bool { return rec.SlowStartRequests > 0 }) {
+		return note + "With --rate N --warmup 0s, only those of the slow start remain, which guards a server with other data."
+	}
+	return note + "To send none, use --rate N --warmup 0s."
+}
 
 // hasUncountedRequests reports whether a run with outcomes sent its load before the measurement too.
 func hasUncountedRequests(rec *results.Record) bool {
-	return len(rec.Totals.Outcomes) > 0 && (rec.Probe != nil || rec.Config.WarmupSeconds > 0)
+	return len(rec.Totals.Outcomes) > 0 && (rec.Probe != nil || rec.Config.WarmupSeconds > 0 || rec.SlowStartRequests > 0)
 }
 
 // unlikeShares is the difference between two systems' shares of an outcome from which their requests

@@ -297,6 +297,10 @@ func (h *headline) furtherMetrics() (metrics []string) {
 	if h.hasRemarks() && h.columns[0].unsettledText() != "" { // even if no read has missed yet
 		metrics = append(metrics, "hits")
 	}
+	if rec := h.columns[0].first(); h.hasRemarks() && fewKeysText(rec) != "" { // a gate may have passed for that reason
+		gated := lists.Map(rec.Gates, func(g gate.Result) string { return g.Metric })
+		metrics = append(metrics, lists.Where(gated, func(name string) bool { return name == "memory" || name == "memory.used" })...)
+	}
 	return metrics
 }
 

@@ -29,7 +29,7 @@ func (c *column) summaryRow(columns string, own human.Cell) []human.Field {
 		With("migration_median_of", tables.If(counts.MedianOfMoves > 0, counts.MedianOfMoves)).
 		With("checked_keys", tables.If(counts.CheckedKeys > 0, counts.CheckedKeys)).With("max_during_us", tables.FigureField(c.slowest("during.max")).Value).
 		With("iteration_max_during_us", tables.FigureField(c.slowest("during.iteration.max")).Value)
-	row.Fields = append(row.Fields, sent.Fields(rec)...)
+	row.Fields = slices.Concat(row.Fields, sent.Fields(rec), tables.JobsFields(c.records))
 	return tables.Select(columns, tables.WithFigures(row, c.summaryFigure, hasMigration(c)).Fields)
 }
 

@@ -96,7 +96,7 @@ func (e *engine) compareCounters(ctx context.Context, m *measurement) *results.C
 	claim.Commands += m.causes.Commands()
 	reshaped := e.timeline.Len() > 0 || len(e.rec.Migrations) > 0
 	claim.Open = claim.Open || reshaped || withReplicas || (e.Participant != nil && !claim.Sliced) || e.WaitReplicas > 0 || e.rec.Partial != ""
-	claim.Open = claim.Open || m.lastWaits > 0
+	claim.Open = claim.Open || e.unrecordedWaits > 0
 	claim.Removes = claim.Removes || e.timeline.SendsCommands()
 	claim.OwnsKeys = !e.target.Shared() && !e.workload.Verbatim() && len(account.ObservedSlots(e.rec.Migrations...)) == 0
 	if claim.OwnsKeys && e.keepsPreload(claim) {

@@ -31,4 +31,6 @@ var (
 	fixedKeysPrefixed      = notice.Define("fixed_keys_prefixed", notice.Warning)
 	cacheCold              = notice.Define("cache_cold", notice.Warning, "hits")
 	proxyBypassed          = notice.Define("proxy_bypassed", notice.Warning)
+	pausedAfterWarmup      = notice.Define("paused_after_warmup", notice.Warning)
+	queueEmpty             = notice.Define("queue_empty", notice.Warning)
 )

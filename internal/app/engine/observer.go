@@ -22,6 +22,7 @@ var observers = []func(context.Context, *engine, *measurement) (observer, error)
 	observeThreads,
 	observeRequests, // makes the recorder, which needs the noise and the threads, and is needed below
 	observeClients,
+	observeAcknowledgements,
 	observeReplication,
 	observeMemory,
 	observeEvents,

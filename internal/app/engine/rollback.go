@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/walk"
+	"slotbench/internal/text/shell"
 	"slotbench/targets/admin"
 )
 
@@ -17,6 +18,7 @@ func (e *engine) leaveTarget(ctx context.Context) {
 	e.receivers.Close()
 	e.receivers = nil
 	e.rollBack(ctx)
+	e.tellKeptPrefix()
 	e.statement.Writers.Close()
 	e.changes.ReportEvictions(ctx)
 	report := e.changes.Report()
@@ -29,6 +31,13 @@ func (e *engine) leaveTarget(ctx context.Context) {
 	e.rec.EvictedKeys = report.EvictedKeys
 	e.locks.Release(ctx)
 	e.Reservations.Release(e.statement)
+}
+
+// tellKeptPrefix names the prefix of the keys that the user has asked to keep, which a later run may need.
+func (e *engine) tellKeptPrefix() {
+	if prefix := e.traffic.traits().prefix; e.Keep && e.target.Attached() && e.statement.Writes && e.Dataset == nil && prefix != "" {
+		e.Hooks.Tell("the run's keys stay; to use them again: --reuse --key-prefix " + shell.Word(prefix))
+	}
 }
 
 // rollBack undoes the run's changes to an attached target. It removes the run's

@@ -16,9 +16,7 @@ const redisElectionTimeouts = 4
 // ElectionBackoff returns for how long after standing for election, won or lost, a server of some
 // version cannot take over again. CLUSTER FAILOVER then only holds its primary's writes.
 func (p Product) ElectionBackoff(version string, nodeTimeout time.Duration) time.Duration {
-	var major, minor int
-	_, err := fmt.Sscanf(version, "%d.%d", &major, &minor)
-	if err == nil && p.ElectsOnOrderSince != nil && slices.Compare([]int{major, minor}, p.ElectsOnOrderSince) >= 0 {
+	if release := releaseOf(version); release != nil && p.ElectsOnOrderSince != nil && slices.Compare(release, p.ElectsOnOrderSince) >= 0 {
 		return 0
 	}
 	return time.Duration(cmp.Or(p.ElectionTimeouts, redisElectionTimeouts)) * max(nodeTimeout, time.Second)

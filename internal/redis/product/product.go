@@ -19,6 +19,7 @@ package product
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"path"
 	"slices"
@@ -110,6 +111,9 @@ type Product struct {
 	MaxTTL time.Duration
 	// KeyOverheadBytes is the memory of each key that MEMORY USAGE leaves out.
 	KeyOverheadBytes uint64
+	// ResetsStreamsBefore is the first release of which we know that a stream keeps its entries-added
+	// when it is loaded, as major and minor version; nil: all do.
+	ResetsStreamsBefore []int
 
 	// How it fails over; see ElectionBackoff.
 
@@ -152,7 +156,7 @@ var All = []Product{
 		ListsEmptyDatabases: true, UnpaddedMicroseconds: true, LagInEntries: true,
 		CacheMode: true, Unmodelled: true, MaxTTL: (1<<28 - 1) * time.Second, KeyOverheadBytes: 36, KeysByThread: true,
 		ScalesTimes: true, StaleTime: true, TimesWaiting: true, TimesScripts: true, NoSubcommands: true, OwnSettings: true,
-		DflyCluster: true,
+		DflyCluster: true, ResetsStreamsBefore: []int{1, 40},
 	},
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true, OwnMigration: "CLUSTERX MIGRATE"},
 	{Name: "garnet", Title: "Garnet", Lacks: []string{"PSYNC"}},
@@ -260,3 +264,19 @@ func MeansNoCommand(reply string) bool {
 
 // String returns the name for people.
 func (p Product) String() string { return cmp.Or(p.Title, p.Name) }
+
+// CountsStreamEntries reports whether the entries-added of a stream survive replication and migration
+// in some version. One without a number is taken for a recent build.
+func (p Product) CountsStreamEntries(version string) bool {
+	release := releaseOf(version)
+	return release == nil || slices.Compare(release, p.ResetsStreamsBefore) >= 0
+}
+
+// releaseOf returns the major and minor number of a version, or nil.
+func releaseOf(version string) []int {
+	var major, minor int
+	if _, err := fmt.Sscanf(version, "%d.%d", &major, &minor); err != nil {
+		return nil
+	}
+	return []int{major, minor}
+}

@@ -3,6 +3,7 @@ package readback
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/targetstate"
@@ -29,6 +30,9 @@ func (r *Reading) noteEvictions(ctx context.Context, findings *consistency.Findi
 		lostCount := node >= len(stats) || stats[node].Addr == "" || stats[node].RunID != was.RunID || stats[node].Evicted < was.Evicted
 		if was.Evicted < 0 || (lostCount && was.LimitBytes > 0) {
 			findings.MayEvict = r.withSlotsOf(node, findings.MayEvict)
+		}
+		if (was.Evicted < 0 || lostCount) && was.LimitBytes > 0 && strings.HasPrefix(was.Policy, "allkeys") {
+			findings.MayEvictAny = r.withSlotsOf(node, findings.MayEvictAny)
 		}
 	}
 }

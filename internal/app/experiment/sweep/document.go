@@ -238,7 +238,7 @@ func (r *Result) section(c *Curve) human.Section {
 		if i > 0 && p.CeilingEfficiency != nil {
 			efficiency = wholePercent(*p.CeilingEfficiency)
 		}
-		t.Add(p.Value, p.figure(r.Metric).String(), p.Figures[r.Metric].spread(), p.Step.factor(), efficiency, p.Against.factor(),
+		t.Add(r.Varied[0].label(p.Value), p.figure(r.Metric).String(), p.Figures[r.Metric].spread(), p.Step.factor(), efficiency, p.Against.factor(),
 			p.text(cpusUsed), p.text(beside), p.verdictText())
 		t.Data = append(t.Data, r.summaryRow(&p))
 	}

@@ -39,6 +39,7 @@ func (r *Result) overview(media human.Medium) []human.Section {
 
 // legend explains the columns of the overview. l is nil if that has a row for each point.
 func (r *Result) legend(l *layout) (notes []string) {
+	notes = slices.Concat(lists.Map(r.Varied, Setting.longLabels)...)
 	first := "the first row"
 	if len(r.Varied) > 1 || (l == nil && len(r.Curves) > 1) {
 		first += " of its curve"
@@ -156,7 +157,7 @@ func (r *Result) byMetric(media human.Medium, marks *footnotes) *human.Table {
 	t := human.NewTable(heads...).Numbers(0)
 	for _, c := range r.Curves {
 		for i, p := range c.Points {
-			row := []string{r.label(c.System, r.valuesOf(&p))}
+			row := []string{r.label(c.System, r.labelsOf(&p))}
 			for _, metric := range metrics {
 				switch metric {
 				case r.Metric:

@@ -47,7 +47,7 @@ func (r *Result) publishedSection(media human.Medium) human.Section {
 	t := human.NewTable(append([]string{point}, metrics...)...).Numbers(0)
 	marks := r.newFootnotes()
 	for _, p := range r.points() {
-		row := []string{r.label(cmp.Or(short[p.curve.System], p.curve.System), r.valuesOf(&p))}
+		row := []string{r.label(cmp.Or(short[p.curve.System], p.curve.System), r.labelsOf(&p))}
 		for _, metric := range metrics {
 			row = append(row, r.publishedText(&p, metric, marks))
 		}

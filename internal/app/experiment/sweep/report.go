@@ -100,7 +100,7 @@ func (r *Result) csvRow(p Point) []human.Field {
 		return !slices.ContainsFunc(r.Varied, func(s Setting) bool { return s.Name == f.Name })
 	}
 	appended := len(others) - len(assess.Appended())
-	last := tables.Pick(tables.LoadColumns, slices.Concat(sent.Fields(p.load()), others[appended:]))
+	last := tables.Pick(tables.LoadColumns, slices.Concat(sent.Fields(p.load()), tables.JobsFields(p.runs), others[appended:]))
 	return slices.Concat(row.Fields, others[:appended], lists.Where(last, notVaried))
 }
 
@@ -131,7 +131,7 @@ func (r *Result) summaryRow(p *Point) []human.Field {
 		With("seeds", tables.If(p.Seeds > 0, p.Seeds)).With("errors_share", p.estimate(errorShare).number())
 	row.Fields = append(row.Fields, r.settingFields(p)...)
 	row = tables.WithFigures(tables.WithNotices(row, r.allNotices()), p.figure, migrated(*p))
-	row.Fields = append(row.Fields, sent.Fields(p.load())...)
+	row.Fields = slices.Concat(row.Fields, sent.Fields(p.load()), tables.JobsFields(p.runs))
 	primary := human.Field{Name: "value", Value: p.estimate(r.Metric).number(), Bound: p.figure(r.Metric).Bound()}
 	selected := tables.Select(summaryColumns, append(row.Fields, primary))
 	at := slices.IndexFunc(selected, func(f human.Field) bool { return f.Name == columnBeforeThird })

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/size"
@@ -29,7 +30,7 @@ type Setting struct {
 }
 
 // ParseSetting parses NAME=VALUE,VALUE,… as --vary takes it. A value that contains
-// a comma stands in double quotes.
+// a comma or a double quote is quoted as in CSV.
 func ParseSetting(text string) (Setting, error) {
 	name, list, found := strings.Cut(text, "=")
 	s := Setting{Name: strings.TrimLeft(strings.TrimSpace(name), "-")}
@@ -40,7 +41,8 @@ func ParseSetting(text string) (Setting, error) {
 	reader.TrimLeadingSpace = true
 	lines, err := reader.ReadAll()
 	if err != nil || len(lines) > 1 {
-		return s, errors.New(`want values separated by commas; put one that contains a comma in double quotes, as in 0,"0,2"`)
+		return s, errors.New(`want values separated by commas; put one that contains a comma or a double quote in double quotes, ` +
+			`and double those within it, as in 0,"0,2","EVAL ""return 1"" 0"`)
 	}
 	s.Values = lists.Map(slices.Concat(lines...), strings.TrimSpace)
 	if _, ofServer := s.ServerOption(); ofServer && strings.Contains(list, emptyValue) {
@@ -121,3 +123,24 @@ func (s Setting) countsWorkers() bool {
 
 // at names some values of the setting: "pipeline 16".
 func (s Setting) at(values string) string { return s.Name + " " + values }
+
+// longestLabel is the length from which a value, such as a script, would leave a table no room for figures.
+const longestLabel = 24
+
+// label returns a value as tables show it. A long one is cut off, and gets its number among the values.
+func (s Setting) label(value string) string {
+	if utf8.RuneCountInString(value) <= longestLabel {
+		return value
+	}
+	return fmt.Sprintf("[%d] %.*s…", slices.Index(s.Values, value)+1, longestLabel-len("[1] ")-1, value)
+}
+
+// longLabels returns a line with the whole of each value that label cuts off.
+func (s Setting) longLabels() (lines []string) {
+	for i, value := range s.Values {
+		if s.label(value) != value {
+			lines = append(lines, fmt.Sprintf("[%d] %s", i+1, s.at(value)))
+		}
+	}
+	return lines
+}
