@@ -170,3 +170,14 @@ func BenchmarkDeliveries(b *testing.B) {
 		b.Fatal(fmt.Sprint(got, err))
 	}
 }
+
+// The load takes 2 s, and its only message is read 2 s after it was acknowledged.
+func TestRateOfReceiversThatOutlastTheLoad(t *testing.T) {
+	d := NewDeliveries(twoSubscribers(), []string{"PUBLISH"}, deliveryBase)
+	r, message := published("b", 1, request.OK, 0, 0)
+	d.Record(0, r)
+	d.Received(0, []byte("b"), message, deliveryBase.Add(2*time.Second))
+	if got := result(t, d).PerSec; got != 0.25 {
+		t.Errorf("got %g messages a second, want 0.25", got)
+	}
+}

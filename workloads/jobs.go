@@ -10,7 +10,7 @@ import (
 func (r *requestProgram) jobs() (sum Jobs) {
 	for _, call := range r.calls {
 		one := keyspec.JobsOf(call.patterns())
-		if call.verb == "SPOP" || strings.HasPrefix(call.verb, "Z") { // what refills a set is not counted
+		if call.verb == "SPOP" || strings.HasPrefix(strings.TrimPrefix(call.verb, "B"), "Z") { // what refills a set is not counted
 			continue
 		}
 		varies := one.Varies || (one.Takes && r.transaction) // the reply of EXEC is never null

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
+	"slotbench/results"
 	"slotbench/targets"
 )
 
@@ -39,7 +40,7 @@ func (e *engine) queuesToCheck(ctx context.Context, owners *slot.Topology) consi
 	q := consistency.Queues{Lists: e.countsLists(), RolledBackAt: e.rolledBackAt()}
 	q.Streams = e.countsJobs() && product.Named(about.Product).CountsStreamEntries(about.Version)
 	if q.Lists {
-		q.TakenByOthers = e.takenByOthers(ctx, owners)
+		q.TakenByOthers, q.AddedByOthers = e.changesByOthers(ctx, owners)
 	}
 	return q
 }
@@ -56,17 +57,30 @@ func (e *engine) rolledBackAt() int64 {
 	return 0
 }
 
-// notePops reads how many pops each server has run before the measurement. A replica may be a primary afterwards.
-func (e *engine) notePops(ctx context.Context, replicas []targets.NodeStats) {
-	if e.countsLists() && e.ledger != nil {
-		primaries := lists.Map(e.target.Topology.Nodes, slot.Node.Addr)
-		e.popsBefore = e.readPops(ctx, slices.Concat(primaries, lists.Map(replicas, func(r targets.NodeStats) string { return r.Addr })))
+// listCalls counts the commands that change the length of lists.
+type listCalls struct{ pops, pushes int64 }
+
+// add adds the calls of a command, named in lower case.
+func (c *listCalls) add(command string, calls int64) {
+	if slices.Contains(keyspec.ShortensLists, command) {
+		c.pops += calls
+	}
+	if slices.Contains(keyspec.LengthensLists, command) {
+		c.pushes += calls
 	}
 }
 
-// readPops returns how often servers have run commands that shorten lists. It lacks those that do not tell.
-func (e *engine) readPops(ctx context.Context, addrs []string) map[string]int64 {
-	calls := slices.Repeat([]int64{-1}, len(addrs))
+// noteListCalls reads the counts of each server before the measurement. A replica may be a primary afterwards.
+func (e *engine) noteListCalls(ctx context.Context, replicas []targets.NodeStats) {
+	if e.ledger != nil && e.countsLists() {
+		primaries := lists.Map(e.target.Topology.Nodes, slot.Node.Addr)
+		e.listCallsBefore = e.readListCalls(ctx, slices.Concat(primaries, lists.Map(replicas, func(r targets.NodeStats) string { return r.Addr })))
+	}
+}
+
+// readListCalls returns the counts of some servers by their addresses. It lacks those that do not tell.
+func (e *engine) readListCalls(ctx context.Context, addrs []string) map[string]listCalls {
+	all := make([]*listCalls, len(addrs))
 	_ = fanout.Each(ctx, addrs, targetstate.StatsTimeout, func(ctx context.Context, i int, addr string) error {
 		if addr == "" || e.Hooks.NewReader == nil {
 			return nil
@@ -75,61 +89,74 @@ func (e *engine) readPops(ctx context.Context, addrs []string) map[string]int64 
 		defer client.Close()
 		text, err := client.Do(ctx, "INFO", "commandstats").Text()
 		if info := serverinfo.Parse(text); err == nil && strings.Contains(text, "cmdstat_") {
-			calls[i] = lists.SumOf(keyspec.ShortensLists, func(name string) int64 { return max(0, info.Subfields("cmdstat_"+name).Int("calls")) })
+			all[i] = &listCalls{}
+			for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(keyspec.ShortensLists, keyspec.LengthensLists)))) {
+				all[i].add(name, max(0, info.Subfields("cmdstat_"+name).Int("calls")))
+			}
 		}
 		return nil
 	})
-	byAddr := map[string]int64{}
-	for i, n := range calls {
-		if n >= 0 {
-			byAddr[addrs[i]] = n
+	byAddr := map[string]listCalls{}
+	for i, calls := range all {
+		if calls != nil {
+			byAddr[addrs[i]] = *calls
 		}
 	}
 	return byAddr
 }
 
-// takenByOthers returns the most jobs that other clients may have removed from lists since the measurement began.
-func (e *engine) takenByOthers(ctx context.Context, owners *slot.Topology) int64 {
+// changesByOthers returns the most jobs that other clients may have removed from lists since the
+// measurement began, and whether they may have added any.
+func (e *engine) changesByOthers(ctx context.Context, owners *slot.Topology) (taken int64, added bool) {
 	var primaries []string
 	for node, server := range owners.Nodes {
 		if !server.Away && !e.nodes.IsDown(node) {
 			primaries = append(primaries, server.Addr())
 		}
 	}
-	now := e.readPops(ctx, primaries)
-	if len(now) < len(primaries) && e.target.Attached() {
-		return math.MaxInt64
+	now := e.readListCalls(ctx, primaries)
+	lostCounts := slices.ContainsFunc(e.rec.Events, func(event results.Event) bool { return event.Kind == string(timeline.RemoveNode) })
+	expectsOthers := e.target.Attached() || e.timeline.RunsPrograms() // otherwise they count only if they show
+	if expectsOthers && (len(now) < len(primaries) || lostCounts) {
+		return math.MaxInt64, true
 	}
-	var run int64
+	var run listCalls
 	for addr, calls := range now {
-		if before := e.popsBefore[addr]; before <= calls { // otherwise it has restarted
-			calls -= before
+		before := e.listCallsBefore[addr]
+		if before.pops > calls.pops || before.pushes > calls.pushes { // it has restarted
+			before = listCalls{}
 		}
-		run += calls
+		run.pops += calls.pops - before.pops
+		run.pushes += calls.pushes - before.pushes
 	}
-	sent, empty := e.sentPops()
-	if !e.nodes.Disturbed() {
-		empty = 0
+	sent, empty := e.sentListCalls()
+	if !expectsOthers || !e.nodes.Disturbed() {
+		empty = listCalls{}
 	}
-	return surplusJobs(run, sent, empty)
+	return surplusJobs(run.pops, sent.pops, empty.pops), run.pushes > sent.pushes
 }
 
-// sentPops returns how many commands that shorten lists the measurement has sent, and how many of them found none.
-func (e *engine) sentPops() (sent, empty int64) {
+// sentListCalls counts those of the measurement, and those of them that have failed or found no job.
+func (e *engine) sentListCalls() (sent, empty listCalls) {
+	sent.pops = e.unrecordedWaits
+	empty.pops = e.unrecordedWaits
 	for _, done := range e.rec.Operations {
-		if slices.Contains(keyspec.ShortensLists, strings.ToLower(e.operationNamed(done.Name).Command)) {
-			sent += done.Requests
-			empty += done.Misses + done.Errors
+		for _, command := range e.workload.CommandsOf(done.Name) {
+			sent.add(strings.ToLower(command), done.Requests)
+			empty.add(strings.ToLower(command), done.Misses+done.Errors)
 		}
 	}
-	return sent + e.unrecordedWaits, empty + e.unrecordedWaits
+	return sent, empty
 }
 
 // surplusJobs returns the most jobs that others may have taken, if the present primaries have run some pops
 // and the load has sent some. Up to unreplicated of those may have reached only a former primary.
 func surplusJobs(run, sent, unreplicated int64) int64 {
-	if run > sent { // one command may take any number
+	switch {
+	case run > sent: // one command may take any number
 		return math.MaxInt64
+	case run == sent:
+		return 0
 	}
 	return max(0, run-sent+unreplicated)
 }

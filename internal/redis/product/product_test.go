@@ -42,3 +42,11 @@ func TestMigrationWarnings(t *testing.T) {
 		t.Errorf("Redis: %v", got)
 	}
 }
+
+func TestOldDragonflyDoesNotCountStreamEntries(t *testing.T) {
+	for version, want := range map[string]bool{"1.25.0": false, "1.40.1": true, "dev": true} {
+		if got := Named("dragonfly").CountsStreamEntries(version); got != want || !Named(Redis).CountsStreamEntries(version) {
+			t.Errorf("%s: got %t, want %t", version, got, want)
+		}
+	}
+}

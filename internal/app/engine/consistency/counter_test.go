@@ -21,7 +21,11 @@ func gathered(t *testing.T, agents int, writes string) *Account {
 		for i, write := range strings.Split(writes, ", ") {
 			write, unanswered := strings.CutPrefix(write, "unanswered ")
 			write, retried := strings.CutPrefix(write, "retried ")
+			write, empty := strings.CutPrefix(write, "empty ")
 			r := writeAt(i, write)
+			if empty {
+				r.Status = request.Miss
+			}
 			if unanswered {
 				r.Status = request.TimedOut
 			}

@@ -22,8 +22,10 @@ type Queues struct {
 	Lists, Streams bool
 	// RolledBackAt is the ledger's time of the first outage other than the run's own orderly failover, or 0.
 	RolledBackAt int64
-	// TakenByOthers is the most jobs that other clients may have removed from lists.
+	// TakenByOthers is the most jobs that other clients may have removed from all lists together.
 	TakenByOthers int64
+	// AddedByOthers says that they may have pushed jobs, so that a long list shows no undone pops.
+	AddedByOthers bool
 }
 
 // QueueOf returns the type of a key that AddCounters can judge by its number of jobs, or None.
@@ -52,15 +54,17 @@ func (f *Findings) addQueue(key string, a *Account, final []byte, out *results.I
 	returned := -short - q.UnsureAdded
 	s := slot.Of([]byte(key))
 	isRisked := f.Risked[s]
+	mayHaveUndonePops := isRisked && f.Queues.RolledBackAt > 0 && !f.Queues.AddedByOthers
 	switch {
 	case q.Added+q.Taken == 0, lost > 0 && f.Evicts[s]:
 		return false
-	case returned > 0 && (!isRisked || returned > q.Taken): // somebody else has added jobs
+	case returned > 0 && (!mayHaveUndonePops || returned > q.Taken): // somebody else has added jobs
 		return false
 	case lost > 0 && f.MayEvictAny[s]:
 		f.countUnexplained(key, &f.shortByEviction, out)
 		return true
 	case lost > 0 && q.Kind == rdb.List && lost <= f.Queues.TakenByOthers:
+		f.Queues.TakenByOthers -= lost
 		f.countUnexplained(key, &f.shortByOthers, out)
 		return true
 	}
@@ -93,11 +97,11 @@ func (f *Findings) countUnexplained(key string, reason *int64, out *results.Inte
 func (f *Findings) QueueDoubt() string {
 	switch {
 	case f.shortByOthers > 0:
-		return fmt.Sprintf("jobs are missing from %s, but other clients may have taken them", human.Counted(f.shortByOthers, "list"))
+		return fmt.Sprintf("jobs are missing from %s, but loadgen cannot rule out that other clients took them", human.Counted(f.shortByOthers, "list"))
 	case f.shortByEviction > 0:
 		return fmt.Sprintf("jobs are missing from %s, but a node that was away may have evicted them", human.Counted(f.shortByEviction, "queue"))
 	case f.mixed > 0:
-		return fmt.Sprintf("the outage may have undone what consumers did to %s, and an undone pop hides a lost push", human.Counted(f.mixed, "queue"))
+		return fmt.Sprintf("the outage may have undone pops or other changes to %s, and an undone pop hides a lost push", human.Counted(f.mixed, "queue"))
 	}
 	return ""
 }

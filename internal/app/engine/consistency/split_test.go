@@ -30,3 +30,19 @@ func TestSplitWrites(t *testing.T) {
 		t.Errorf("got %d writes, the last at %d; want 2, the last at 20", writes, last)
 	}
 }
+
+func TestNullRepliesThatChangedNothing(t *testing.T) {
+	for command, want := range map[string]bool{
+		"SET k v NX": true, "RPOP k": true, "BRPOP k 1": true,
+		"SET k v GET": false, "GETSET k v": false, "EVAL script 1 k": false,
+	} {
+		r := writeAt(0, command)
+		if wasRefused(r) {
+			t.Errorf("%s: refused, although its reply was not null", command)
+		}
+		r.Status = request.Miss
+		if got := wasRefused(r); got != want {
+			t.Errorf("%s: got %t, want %t", command, got, want)
+		}
+	}
+}
