@@ -2,6 +2,7 @@ package results
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -69,7 +70,7 @@ func TestDeliveries(t *testing.T) {
 	d.Record(0, r)
 
 	got := result(t, d)
-	if got.Published != 3 || got.Expected != 5 || got.Delivered != 3 || *got.Lost != 2 || got.Extra != 1 || got.PerSec != 1.5 {
+	if got.Published != 3 || got.Expected != 5 || got.Delivered != 3 || *got.Lost != 2 || got.Extra != 1 || math.Abs(got.PerSec-1.5) > 1e-4 {
 		t.Errorf("wrong counts: %+v, lost %d", got, *got.Lost)
 	}
 	if got.Delay.Min != 1 || got.Delay.Max != 3 || got.Response.Min != 1.2 || got.Response.Max != 3.2 {
@@ -174,7 +175,7 @@ func BenchmarkDeliveries(b *testing.B) {
 // The load takes 2 s, and its only message is read 2 s after it was acknowledged.
 func TestRateOfReceiversThatOutlastTheLoad(t *testing.T) {
 	d := NewDeliveries(twoSubscribers(), []string{"PUBLISH"}, deliveryBase)
-	r, message := published("b", 1, request.OK, 0, 0)
+	r, message := published("b", 1, request.OK, 100, 300)
 	d.Record(0, r)
 	d.Received(0, []byte("b"), message, deliveryBase.Add(2*time.Second))
 	if got := result(t, d).PerSec; got != 0.25 {

@@ -81,6 +81,8 @@ func TestEachWarningReachesItsGates(t *testing.T) {
 		switch {
 		case types.ExprString(d.call.Args[1]) != "notice.Warning":
 			continue
+		case kind.Code == assess.WaitedForJobs.Code: // the engine finds it, and it doubts no figure
+			continue
 		case dir == "results/assess" && evidence[kind.Code] != nil:
 			evidence[kind.Code](rec)
 		case dir == "results/assess":

@@ -30,7 +30,7 @@ func withProgram(t *testing.T, c *fake.Cluster, effect func()) *Plan {
 }
 
 // The load's requests are served throughout, as if it only read. The probe's writes to node 1 are not.
-func TestWritesThatAProgramHoldsAreDowntime(t *testing.T) {
+func TestWritesThatAProgramBlocksAreDowntime(t *testing.T) {
 	for refusal, want := range map[string]float64{"READONLY": 4, "OOM": 0} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := fake.NewCluster(3, true)
@@ -57,8 +57,8 @@ func TestWritesThatAProgramHoldsAreDowntime(t *testing.T) {
 			if downtime.Known != (want > 0) || math.Abs(downtime.Value-want) > 0.15 || math.Abs(pause.Value/1e3-want) > 0.25 {
 				t.Fatalf("%s: the downtime is %+v and the pause %+v, want %g s", refusal, downtime, pause, want)
 			}
-			if last := rec.Events[len(rec.Events)-1]; want > 0 && (last.CausedBy != 1 || last.Target != "127.0.0.1:7001" || !last.Outage.WritesHeld) {
-				t.Errorf("got %+v, want the program's outage of node 1", last)
+			if last := rec.Events[len(rec.Events)-1]; want > 0 && (last.CausedBy != 1 || last.Target != "127.0.0.1:7001" || last.Outage.WritesHeld) {
+				t.Errorf("got %+v, want the program's outage of node 1, with writes refused and not held", last)
 			}
 			time.Sleep(4 * time.Second) // for the timer
 		})
