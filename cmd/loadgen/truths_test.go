@@ -29,6 +29,7 @@ var (
 const (
 	fewKeys     = " -w uniform --keys 300 "
 	visits      = " -w testdata/visits.yaml "
+	jobs        = " -w testdata/jobs.yaml "
 	runLine     = "run --duration 2s --warmup 200ms --migrate 0 --files=false" + fewKeys
 	versusLine  = "versus " + sysA + " " + sysB + " --duration 5s" + fewKeys
 	sweepLine   = "sweep --runs 1 --duration 2s" + fewKeys
@@ -159,6 +160,11 @@ var truths = []truth{
 			want: "limited_by=server p50_us=1e6", gates: "900ms < p50 < 1.1s"},
 		{line: "sweep --runs 1 --wait-time 2s --vary connections=250,300" + fewKeys,
 			want: "p50_us=500e3|1e6 limited_by="},
+	}},
+	{"three jobs added for each one taken", systems{sysA: {limit(1000)}, sysB: {limit(500)}}, []reading{
+		{line: runLine + jobs + "--rate 400 --arrival constant", want: "jobs_added=600 jobs_taken=200 jobs_taken_per_s=100"},
+		{line: runLine + jobs + "--rate 0 -c 4 --vs " + sysB + " --runs 1", want: "jobs_added=1500|750 jobs_taken=500|250 jobs_taken_per_s=250|125"},
+		{line: sweepLine + jobs + "--arrival constant --vary rate=200,400", want: "jobs_added=300|600 jobs_taken=100|200 jobs_taken_per_s=50|100"},
 	}},
 	{"iterations while a slot moves", systems{sysA: {limit(20_000), blockingMoves(time.Second)}}, []reading{
 		{line: runLine + visits + "--duration 4s --rate 2640 --arrival constant -c 10" + moveKey, // 1 % of them are due within 40 ms

@@ -125,7 +125,8 @@ const LoadColumns = "pipeline keys value_bytes mix"
 
 // loadColumnsAfter holds the later columns of the load and its jobs, by the last column of a metric that precedes them.
 var loadColumnsAfter = map[string]string{
-	"detection_s": "wait_time_s reconnect_every fill_misses wait_replicas driver jobs_added jobs_taken jobs_taken_per_s",
+	"detection_s":              "wait_time_s reconnect_every fill_misses wait_replicas driver",
+	"source_peak_memory_bytes": "jobs_added jobs_taken jobs_taken_per_s",
 }
 
 // TrailingColumns returns the columns with which every summary of runs ends: those of assess.Appended

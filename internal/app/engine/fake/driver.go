@@ -136,6 +136,8 @@ func (c *Cluster) execute(frame []byte, held map[string]string, counters *target
 			return request.Miss
 		}
 		counters.Hits++
+	case "LPUSH", "RPOP": // as on a list that never runs empty
+		held[key] = ""
 	case "DEL", "UNLINK":
 		delete(held, key)
 	default:
