@@ -33,7 +33,7 @@ func TestAnOutageCountsItsLostIncrements(t *testing.T) {
 
 func TestAFrozenPrimaryShowsTheTakeoverAndTheTimeout(t *testing.T) {
 	for promoted, want := range map[float64]string{
-		8:  "it served after 5.00 s, but the client waits for a silent node until --timeout (5.00 s)",
+		8:  "it served after 5.00 s, but the client waits for a silent node until --timeout (5.00 s) and --connect-timeout",
 		12: "the client needed another 100 ms to switch",
 	} {
 		o := &results.Outage{Promoted: &promoted, Served: new(12.1), Late: new(12.1 - promoted), TimeoutSeconds: 5}

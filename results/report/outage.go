@@ -148,7 +148,7 @@ func lateText(e *results.Event) string {
 	}
 	if o.TimeoutSeconds > 0 && o.Promoted != nil && o.Served != nil && *o.Served-*o.Promoted > assess.NotableWait.Seconds() {
 		takeover := max(0, orZero(e.Unavailable)-(*o.Served-*o.Promoted))
-		return fmt.Sprintf("it served after %s, but the client waits for a silent node until --timeout (%s)",
+		return fmt.Sprintf("it served after %s, but the client waits for a silent node until --timeout (%s) and --connect-timeout",
 			human.Seconds(takeover), human.Seconds(o.TimeoutSeconds))
 	}
 	return fmt.Sprintf("the client needed another %s to switch", human.Seconds(*o.Late))
