@@ -368,6 +368,9 @@ func (l *Lock) write(ctx context.Context, value string) (held string, err error)
 		switch held, err = l.client.Do(ctx, "GET", l.o.Key).Text(); {
 		case errors.Is(err, redisclient.ErrNil):
 			condition = "NX"
+		case nodes.IsErrorReply(err) && renewed && condition == "NX": // without GET, it could not be removed later
+			_ = l.deleteKey(ctx) // otherwise it expires
+			return "", err
 		case err != nil, renewed && held == value:
 			return held, err
 		case strings.HasPrefix(held, own) || strings.HasPrefix(held, before):
@@ -387,14 +390,20 @@ func (l *Lock) remove(ctx context.Context) error {
 	}
 	text, err := l.client.Do(ctx, "GET", l.o.Key).Text()
 	if err == nil && strings.HasPrefix(text, own) {
-		if err = l.client.Do(ctx, "DEL", l.o.Key).Err(); err != nil { // the ACL may allow only UNLINK
-			err = l.client.Do(ctx, "UNLINK", l.o.Key).Err()
-		}
+		err = l.deleteKey(ctx)
 	}
 	if err != nil && !errors.Is(err, redisclient.ErrNil) {
 		return fmt.Errorf("remove the lock %s, which expires by itself: %w", l.o.Key, err)
 	}
 	return nil
+}
+
+// deleteKey deletes the key of the lock, whoever holds it. The ACL may allow only UNLINK.
+func (l *Lock) deleteKey(ctx context.Context) error {
+	if l.client.Do(ctx, "DEL", l.o.Key).Err() == nil {
+		return nil
+	}
+	return l.client.Do(ctx, "UNLINK", l.o.Key).Err()
 }
 
 // Release stops renewing the lock. If closed is true, meaning that no slot is

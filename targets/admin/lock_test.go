@@ -133,6 +133,23 @@ func TestForeignKey(t *testing.T) {
 	}
 }
 
+func TestUserWithoutGetLeavesNoLock(t *testing.T) {
+	t.Parallel()
+	c := launch(t)
+	for node := range 2 {
+		c.do(node, "ACL", "SETUSER", "writer", "on", ">x", "~*", "+@all", "-get")
+	}
+	access := c.Access()
+	access.Username, access.Password = "writer", "x"
+	l, said, err := c.take(Options{}, access)
+	if err != nil || !strings.Contains(said.String(), "going on without it") {
+		t.Fatalf("got the error %v and the messages %q, want only a warning", err, said)
+	}
+	if err := l.Release(t.Context(), true); err != nil || c.do(c.at, "EXISTS", LockKey) != "0" {
+		t.Errorf("the lock is left behind (error: %v)", err)
+	}
+}
+
 // TestUnwritable checks that work continues if a server cannot store the lock.
 func TestUnwritable(t *testing.T) {
 	testkit.Long(t)
