@@ -73,7 +73,7 @@ func TestLoopsKeepMaxMemoryTogether(t *testing.T) {
 	_, addr, _ := startChild(t, "--io-threads", strconv.Itoa(loops), "--io-threads-always-active", "yes", "--maxmemory-eviction-tenacity", "100")
 	c := dial(t, addr)
 	c.expect(fmt.Sprint("DEBUG POPULATE ", old, " old 1000"), "+OK\r\n")
-	limitToUsed(c)
+	limitMemory(c, 100)
 	var writing sync.WaitGroup
 	for i := range loops {
 		c := peer.Dial(t, addr)

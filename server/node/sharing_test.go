@@ -67,7 +67,8 @@ var sharingConditions = []sharingCondition{
 	{name: "migration", prepare: holdKeyInFlight},
 	{name: "expiry", beside: "SET due:N value PX 1", witness: "expired_keys"},
 	{
-		name: "eviction", prepare: fillCache, renew: limitToUsed,
+		name: "eviction", prepare: fillCache,
+		renew:  func(c *client) { limitMemory(c, 97) }, // a garbage collection may free more than the load writes
 		beside: "SET cached:U " + strings.Repeat("v", 500), witness: "evicted_keys",
 	},
 	{
@@ -240,9 +241,10 @@ func fillCache(t *testing.T, addr string) {
 	dial(t, addr).expect("DEBUG POPULATE 20000 old 8000", "+OK\r\n")
 }
 
-// limitToUsed makes the memory in use the limit, beyond which keys are evicted.
-func limitToUsed(c *client) {
-	c.expect(fmt.Sprint("CONFIG SET maxmemory-policy allkeys-lru maxmemory ", infoField(c.t, c, "used_memory")), "+OK\r\n")
+// limitMemory makes a percentage of the memory in use the limit, beyond which keys are evicted.
+func limitMemory(c *client, percent int) {
+	limit := infoField(c.t, c, "used_memory") * percent / 100
+	c.expect(fmt.Sprint("CONFIG SET maxmemory-policy allkeys-lru maxmemory ", limit), "+OK\r\n")
 }
 
 func attachReplica(t *testing.T, addr string) {
