@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,17 +32,17 @@ func fakePlan(t *testing.T, c *fake.Cluster) (*Plan, *fake.Driver) {
 		t.Fatal(err)
 	}
 	d := &fake.Driver{Cluster: c, Service: 200 * time.Microsecond}
-	opened := 0
+	var opened atomic.Int64
 	t.Cleanup(func() {
-		if opened != d.Closed {
-			t.Errorf("%d drivers opened, %d closed", opened, d.Closed)
+		if opened.Load() != d.Closed {
+			t.Errorf("%d drivers opened, %d closed", opened.Load(), d.Closed)
 		}
 	})
 	return &Plan{
 		Config: config, Name: "test", Target: "fake", Driver: "fake", Prefix: prefix, Workload: workload, Cluster: c,
 		Hooks: Hooks{
 			NewDriver: func(*slot.Topology, Role) (request.Driver, error) {
-				opened++
+				opened.Add(1)
 				return d, nil
 			},
 			NewValues: c.Values,

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	"slotbench/internal/load/request"
@@ -25,7 +26,7 @@ type Driver struct {
 	Sharded   bool                             // each server has a queue of its own, and serves a request in Service
 	Threaded  func(at time.Time) bool          // reports whether an I/O thread writes a reply; nil: never
 	BusyShare float64                          // that it reports; 0: nearly idle
-	Closed    int                              // number of calls of Close
+	Closed    int64                            // number of calls of Close
 
 	timeout      time.Duration // 0: none
 	replicaReads bool
@@ -34,9 +35,9 @@ type Driver struct {
 // Workers returns 1.
 func (d *Driver) Workers() int { return 1 }
 
-// Close counts the call.
+// Close counts the call. Probes that share the driver may close it at the same time.
 func (d *Driver) Close() error {
-	d.Closed++
+	atomic.AddInt64(&d.Closed, 1)
 	return nil
 }
 
