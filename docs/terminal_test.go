@@ -56,3 +56,12 @@ func TestPagesFitATerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestGlossaryHasOneLineForEachTerm(t *testing.T) {
+	terms, _, _ := strings.Cut(Find("glossary").Terminal(), "\nOther names")
+	for line := range strings.Lines(terms) {
+		if strings.HasPrefix(line, " ") {
+			t.Errorf("an entry needs a second line in a terminal: %q", strings.TrimSpace(line))
+		}
+	}
+}

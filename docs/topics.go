@@ -24,7 +24,7 @@ var subjects = map[string]string{
 	"csv": "sharing-results", "markdown": "sharing-results", "formats": "reports", "notices": "reports",
 	"ci": "gates", "ci-example": "gates", "gate": "gates", "slo": "gates", "exit-codes": "gates",
 	"tls": "connecting", "password": "connecting",
-	"installing": "first-ten-minutes", "troubleshooting": "reading-results", "glossary": "reading-results",
+	"installing": "first-ten-minutes", "troubleshooting": "reading-results", "terms": "glossary",
 	"latency-against-load": "capacity-and-costs", "sweeping": "comparing-runs", "nightly": "trends",
 	"offered-load": "load-generation", "own-commands": "load-generation", "soak": "load-generation",
 	"k6": "users-and-iterations", "locust": "users-and-iterations", "iterations": "users-and-iterations", "wait-time": "users-and-iterations",
