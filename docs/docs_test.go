@@ -14,6 +14,8 @@ var (
 	linkTarget  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	headingText = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+
+	upgradeHeading = regexp.MustCompile(`(?m)^## To ([\d.]+), from `)
 )
 
 func TestPagesHaveTitles(t *testing.T) {
@@ -67,6 +69,25 @@ func TestRelativeLinksExist(t *testing.T) {
 	}
 	if links == 0 {
 		t.Error("no link was found")
+	}
+}
+
+// TestChangelogHasEveryRelease takes the releases from the page of upgrade steps, whose first
+// section is that of the source's version.
+func TestChangelogHasEveryRelease(t *testing.T) {
+	const maxLines = 15
+	changelog := read(t, "../CHANGELOG.md")
+	releases := upgradeHeading.FindAllStringSubmatch(Find("upgrading").Text, -1)
+	if len(releases) == 0 {
+		t.Fatal("upgrading.md names no release")
+	}
+	for _, release := range releases {
+		_, rest, found := strings.Cut(changelog, "\n## "+release[1]+"\n")
+		section, _, _ := strings.Cut(rest, "\n## ")
+		lines := len(strings.Split(strings.TrimSpace(section), "\n"))
+		if !found || lines > maxLines {
+			t.Errorf("CHANGELOG.md needs a section %s of at most %d lines", release[1], maxLines)
+		}
 	}
 }
 

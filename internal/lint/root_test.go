@@ -9,7 +9,7 @@ import (
 
 // rootEntries is what every visitor of the repository sees first.
 var rootEntries = strings.Fields(`
-	.ci .dockerignore .github .gitignore ARCHITECTURE.md CONTRIBUTING.md Dockerfile LICENSE Makefile README.md go.mod go.sum
+	.ci .dockerignore .github .gitignore ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md Dockerfile LICENSE Makefile README.md go.mod go.sum
 	cmd docs examples internal results scripts server targets workloads`)
 
 // TestRootHasOnlyItsEntries finds what a program has left in its working directory, once git tracks it.

@@ -19,9 +19,9 @@ check_licenses() { # PROGRAM FOLDER: fails unless the folder has the licence of 
 	done
 }
 
-check_links() { # FOLDER: fails if its README or manual links to a file that is not there
+check_links() { # FOLDER: fails if its README, changelog or manual links to a file that is not there
 	local page link
-	for page in "$1"/README.md "$1"/docs/*.md "$1"/docs/reference/*.md; do
+	for page in "$1"/README.md "$1"/CHANGELOG.md "$1"/docs/*.md "$1"/docs/reference/*.md; do
 		while read -r link; do
 			[ -e "$(dirname "$page")/$link" ] || fail "${page#"$1"/} in the tar.gz links to $link, which is not in it"
 		done < <(grep -o '\]([^):#]*[)#]' "$page" | sed 's/^](//; s/.$//')
