@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
-
+	"slotbench/internal/base/await"
 	"slotbench/internal/load/request"
 	"slotbench/workloads"
 )
@@ -152,6 +152,7 @@ func (g *generated) sendPhases(ctx context.Context, m *measurement, sink request
 		if err != nil {
 			return total, err
 		}
+		tally = awaitPlannedEnd(ctx, tally, load.Nanos)
 		total = joinTallies(total, tally, start)
 		measured := m.recorder.EndPhase(tally, start)
 		measured.Name = phase.Name
@@ -164,6 +165,18 @@ func (g *generated) sendPhases(ctx context.Context, m *measurement, sink request
 		}
 	}
 	return total, nil
+}
+
+// awaitPlannedEnd waits for the rest of a phase whose last reply came before its planned end, as at the
+// foot of a ramp. It returns the tally with that end, so that the phase's rate is over its whole length.
+func awaitPlannedEnd(ctx context.Context, t request.Tally, plannedNanos int64) request.Tally {
+	end := t.Origin + plannedNanos
+	rest := end - max(t.End, t.DrainEnd)
+	if rest <= 0 || t.Aborted != "" || await.Pause(ctx, time.Duration(rest)) != nil {
+		return t
+	}
+	t.End = end
+	return t
 }
 
 // joinTallies adds a phase's tally t to the first argument, the sum of all

@@ -215,3 +215,21 @@ func TestPhasesThatContradictThePlan(t *testing.T) {
 		}
 	}
 }
+
+func TestAPhaseLastsItsPlannedLength(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		plan, _ := phasedPlan(t, "ramp,for=20s,from=4,to=0", "steady,for=3s,rate=1")
+		rec, err := Run(context.Background(), *plan)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, seconds := range []float64{20, 3} {
+			if totals := rec.Phases[i].Totals; totals.Requests == 0 || totals.OpsPerSec != float64(totals.Requests)/seconds {
+				t.Errorf("phase %d: %d requests in %g s gave %g ops/s", i+1, totals.Requests, seconds, totals.OpsPerSec)
+			}
+		}
+		if start := rec.Phases[1].StartSeconds; start < 20 {
+			t.Errorf("the second phase began after %g s", start)
+		}
+	})
+}
