@@ -100,3 +100,18 @@ func (r Run) Interference(before, after []targets.NodeStats, stealShare float64,
 	}
 	return notices
 }
+
+// Evictions counts the evictions of a run, given the nodes before and after its measurement. It returns nil if there were none.
+func (r Run) Evictions(before, after []targets.NodeStats) *results.Evictions {
+	var counted results.Evictions
+	r.Target.Evictions(before, func(_ targets.NodeStats, keys int64) { counted.Before += keys })
+	for i := range min(len(before), len(after)) {
+		if after[i].Addr != "" && before[i].Evicted >= 0 {
+			counted.Measured += max(0, after[i].Evicted-before[i].Evicted)
+		}
+	}
+	if counted == (results.Evictions{}) {
+		return nil
+	}
+	return &counted
+}

@@ -47,3 +47,17 @@ func TestTheFullSyncAfterAFailoverIsNoInterference(t *testing.T) {
 		t.Errorf("got %q, want only the fork of the other node", got)
 	}
 }
+
+func TestEvictionsAreCountedBeforeAndInTheMeasurement(t *testing.T) {
+	nodes := func(a, b int64) []targets.NodeStats {
+		return []targets.NodeStats{{Addr: "a:1", Evicted: a}, {Addr: "b:1", Evicted: b}, {Addr: "c:1", Evicted: -1}}
+	}
+	var r Run
+	r.Target.Before = nodes(100, 0)
+	if got := r.Evictions(nodes(103, 0), nodes(110, 20)); got == nil || *got != (results.Evictions{Before: 3, Measured: 27}) {
+		t.Errorf("got %+v", got)
+	}
+	if got := r.Evictions(nodes(100, 0), nodes(100, 0)); got != nil {
+		t.Errorf("got %+v without evictions", got)
+	}
+}
