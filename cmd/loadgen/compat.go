@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // compatCommand runs the command line of another program. The flags of run follow
@@ -28,8 +29,9 @@ type compatCommand struct {
 	translate  func(name string, args []string) (*compat.Translation, error)
 	printsOnly bool
 
-	line    *compat.Translation
-	records []*results.Record
+	line      *compat.Translation
+	testParts []assess.Parts // see partsOfTests
+	records   []*results.Record
 }
 
 const foreignHelp = `

@@ -67,6 +67,7 @@ func (o *compatCommand) runsInRounds() (bool, error) {
 func (o *compatCommand) testCommand(base string, pass, index int, spec *workloads.Spec) *runCommand {
 	test := o.runCommand
 	test.options.Given = o.line.InPass(spec, pass)
+	test.only = o.partsOfTest(index)
 	series := len(o.line.Runs) > 1 || o.line.Forever
 	if series {
 		test.out = filepath.Join(base, o.testFolder(pass*len(o.line.Runs)+index, spec))

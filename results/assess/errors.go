@@ -66,31 +66,6 @@ func (a *Assessment) WithoutRequestErrors() *Assessment {
 	return a.without(func(f finding) bool { return slices.Contains(requestErrors, f.Code) })
 }
 
-// CoversErrors reports whether a metric counts every failed request of some runs, so that a limit
-// on it can accept them. An iteration ends with its first failed request.
-func CoversErrors(metric string, runs ...*results.Record) bool {
-	failedElsewhere := func(r *results.Record) bool { return r.Totals.Errors > iterationsOf(&r.Totals).Failed }
-	return metric == "errors" || (metric == "iteration.failed" && !slices.ContainsFunc(runs, failedElsewhere))
-}
-
-// errorsAccepted reports whether the run had gates that limit its errors, and kept them all.
-func errorsAccepted(rec *results.Record) bool {
-	limits := slices.DeleteFunc(slices.Clone(rec.Gates), func(g gate.Result) bool {
-		_, operator, _, _ := gate.Split(g.Gate)
-		return !CoversErrors(g.Metric, rec) || g.Relative || !strings.HasPrefix(operator, "<")
-	})
-	return len(limits) > 0 && gate.Worst(limits) == gate.Held
-}
-
-// heedErrorGates lets the figures stand that the run's own gates have judged. The verdict remains.
-func (a *Assessment) heedErrorGates() {
-	for i, f := range a.findings {
-		if slices.Contains(requestErrors, f.Code) && errorsAccepted(a.rec) {
-			a.findings[i].leaves = nil
-		}
-	}
-}
-
 // noClaim says why the achieved rate should not be quoted, or returns "".
 func (a *Assessment) noClaim() string {
 	rate := a.Figure("achieved-rate")

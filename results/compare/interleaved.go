@@ -69,7 +69,7 @@ func poolOf(m *Metric, runs []*results.Record) (combine.Pool, error) {
 	weights, values := make([]float64, len(runs)), make([]float64, len(runs))
 	for i, r := range runs {
 		values[i], _ = m.Value(r)
-		switch m.Name {
+		switch m.def.Whole().Name {
 		case "throughput", "achieved-rate", "iteration.rate":
 			weights[i] = r.Totals.Seconds
 		case "cpu":

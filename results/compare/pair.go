@@ -47,6 +47,9 @@ func newChange(base, other *Summary, m *Metric, seed uint64) Change {
 	_, a, whyA := base.logs(m)
 	_, b, whyB := other.logs(m)
 	if why := cmp.Or(whyA, whyB); why != "" {
+		if fall, fell := fallOf(base, other, m); fell {
+			return fall
+		}
 		change.Outcome, change.Note = NotMeasured, why
 		return change
 	}
@@ -145,7 +148,7 @@ func (p *Pair) conclude() {
 			change.Outcome, change.Note = NoClaim, change.margin.why
 		case change.Interval.Holds(1):
 			change.Outcome = NoneShown
-		case *change.Corrected > 1-Confidence:
+		case change.Corrected != nil && *change.Corrected > 1-Confidence: // a fall to 0 has no p value
 			change.Outcome = NotAfter
 		default:
 			change.claim(knownMetric(change.Metric))

@@ -22,12 +22,16 @@ type Test struct {
 
 const whyNoRun = "it has no whole run of this test"
 
-// Suite compares each test on its own, and applies the gates of the options to each. It corrects
-// the p values of all tests together. There is no mean over tests, since it would hide a regression.
+// Suite compares each test on its own, and applies the gates of the options to each. A gate on a phase, command or
+// iteration applies to the tests that have it, and is an error if none has. Suite corrects the p values
+// of all tests together. There is no mean over tests, since it would hide a regression.
 //
 // The result has the Tests, and the gates and notices of all of them. Its other fields are
 // those of the worst test, so that a script which knows no suites sees a regression.
 func Suite(tests []Test, o Options) (*Comparison, error) {
+	if err := checkParts(tests, o.Gates); err != nil {
+		return nil, err
+	}
 	var each []*Comparison
 	gates := []GateResult{}
 	for _, t := range tests {
@@ -35,7 +39,7 @@ func Suite(tests []Test, o Options) (*Comparison, error) {
 		if err != nil {
 			return nil, fmt.Errorf("test %s: %w", t.Name, err)
 		}
-		c.Gates = c.judgeTest(t, o.Gates)
+		c.Gates = c.judgeTest(t, lists.Where(o.Gates, t.mayHave))
 		gates = append(gates, c.Gates...)
 		each = append(each, c)
 	}
@@ -172,7 +176,7 @@ func (c *Comparison) badness() []float64 {
 	}
 	hasBase := len(c.Unmeasured) == 0 || c.Unmeasured[0].Index > 0
 	for _, p := range c.Against {
-		if change := p.Primary(); change.Ratio > 0 && hasBase {
+		if change := p.Primary(); (change.Ratio > 0 || change.Interval != nil) && hasBase {
 			factor = max(factor, knownMetric(c.Primary).worseBy(change.Ratio))
 			if change.Outcome == Worse {
 				shown = 1

@@ -38,13 +38,8 @@ func (r Result) text() string {
 	}
 	text := fmt.Sprintf("%q%s: %s", r.Gate, where, Word(r.Outcome))
 	if r.Value != nil {
-		value := r.format(*r.Value)
-		if r.LowerBound {
-			value = "≥" + value
-		} else if r.UpperBound {
-			value = "≤" + value
-		}
-		text += fmt.Sprintf(": %s %s (", r.Metric, value)
+		metric := r.Metric[strings.LastIndex(r.Metric, " ")+1:] // without the name of a part, which the gate has
+		text += fmt.Sprintf(": %s %s (", metric, ValueText(r))
 		if r.Interval != nil && r.Outcome == CannotTell {
 			text += fmt.Sprintf("%s … %s; ", r.format(r.Interval.Low), r.format(r.Interval.High))
 		}
@@ -54,6 +49,17 @@ func (r Result) text() string {
 		text += ": " + r.Why
 	}
 	return text
+}
+
+// ValueText returns the value of a result, which must have one, marked if it is a bound.
+func ValueText(r Result) string {
+	switch {
+	case r.LowerBound:
+		return "≥" + r.format(*r.Value)
+	case r.UpperBound:
+		return "≤" + r.format(*r.Value)
+	}
+	return r.format(*r.Value)
 }
 
 func (r Result) onSide() string {

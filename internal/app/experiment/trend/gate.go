@@ -26,6 +26,10 @@ func (h *History) judge(gates []compare.Gate) {
 		}
 		anyValid := slices.ContainsFunc(s.assessed[s.newestBatch().First:], (*assess.Assessment).IsSound)
 		for _, g := range gates {
+			isJudged := func(other Series) bool { return other.Current && hasPart(other.records, g) }
+			if !isJudged(*s) && slices.ContainsFunc(h.Series, isJudged) { // as in a suite
+				continue
+			}
 			r := s.judge(g)
 			if why := s.whyAmbiguous(g, r.Outcome); why != "" {
 				r = gate.Overrule(r, why)
@@ -46,6 +50,12 @@ func (h *History) judge(gates []compare.Gate) {
 			h.Gates = append(h.Gates, r)
 		}
 	}
+}
+
+// hasPart reports whether any run has the phase, command or iteration that a gate may name.
+func hasPart(runs []*results.Record, g compare.Gate) bool {
+	m := assess.Named(g.Metric.Name)
+	return slices.ContainsFunc(runs, func(rec *results.Record) bool { return assess.PartsOf(rec).Has(m) })
 }
 
 // whyNoPass names a run of the newest batch in which the target may be worse than it looked,

@@ -123,12 +123,12 @@ func (o Options) metrics(records []*results.Record) (all []*compare.Metric) {
 		wanted = slices.DeleteFunc(wanted, func(m *compare.Metric) bool { return !m.ShownFor(records) })
 	}
 	for _, g := range o.Gates {
-		if g.Relative {
+		if g.Relative && hasPart(records, g) {
 			wanted = append(wanted, g.Metric)
 		}
 	}
 	for _, m := range wanted {
-		if !slices.Contains(all, m) {
+		if !slices.ContainsFunc(all, func(other *compare.Metric) bool { return other.Name == m.Name }) {
 			all = append(all, m)
 		}
 	}

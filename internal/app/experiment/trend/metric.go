@@ -45,10 +45,10 @@ func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 
 // assessUnder assesses the runs. Failed requests spoil no figure if they are within the user's gates.
 func (s *Series) assessUnder(gates []compare.Gate) {
-	s.errorGates = lists.Where(gates, func(g compare.Gate) bool { return g.Less && !g.Relative && assess.CoversErrors(g.Metric.Name) })
+	s.errorGates = lists.Where(gates, func(g compare.Gate) bool { return g.Less && !g.Relative && assess.LimitsErrors(g.Metric.Name) })
 	s.assessed = assess.All(s.records)
 	for i, rec := range s.records {
-		limits := lists.Where(s.errorGates, func(g compare.Gate) bool { return assess.CoversErrors(g.Metric.Name, rec) })
+		limits := assess.DecidingLimits(s.errorGates, func(g compare.Gate) string { return g.Metric.Name }, rec)
 		if len(limits) > 0 && compare.Worst(compare.JudgeRun(limits, rec)) == compare.Held {
 			s.assessed[i] = s.assessed[i].WithoutRequestErrors()
 		}

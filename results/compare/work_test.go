@@ -1,0 +1,131 @@
+package compare
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"slotbench/results"
+	"slotbench/results/assess"
+)
+
+// finding makes a run find a share of its 1,000 keys.
+func finding(share float64) func(*results.Record) {
+	return func(r *results.Record) {
+		r.Totals.Hits = int64(1000 * share)
+		r.Totals.Misses = 1000 - r.Totals.Hits
+		r.Totals.HitRatio = &share
+	}
+}
+
+func TestWhichRunsFoundLess(t *testing.T) {
+	type change = func(*results.Record)
+	replying := func(bytes int64) change { return func(r *results.Record) { r.Totals.BytesIn = 1000 * bytes } }
+	counted := func(hits, misses int64) change {
+		return func(r *results.Record) { r.Counters = &results.Counters{Hits: &hits, Misses: &misses} }
+	}
+	for name, c := range map[string]struct {
+		own, other []change
+		less       bool
+	}{
+		"empty":                      {own: []change{finding(0)}, other: []change{finding(1)}, less: true},
+		"a third":                    {own: []change{finding(0.33)}, other: []change{finding(1)}, less: true},
+		"more":                       {own: []change{finding(1)}, other: []change{finding(0)}},
+		"most":                       {own: []change{finding(0.6)}, other: []change{finding(1)}},
+		"few on both":                {own: []change{finding(0.01)}, other: []change{finding(0.2)}},
+		"short lists":                {own: []change{finding(1), replying(50)}, other: []change{finding(1), replying(5000)}, less: true},
+		"by the servers' counters":   {own: []change{counted(0, 2000)}, other: []change{counted(2000, 0)}, less: true},
+		"servers that count unalike": {own: []change{counted(0, 1000)}, other: []change{counted(2000, 1000)}},
+		"slower": {
+			own:   []change{finding(0.1), func(r *results.Record) { r.Totals.Succeeded /= 10 }},
+			other: []change{finding(0.9)},
+		},
+		"evictions": {
+			own:   []change{finding(0), func(r *results.Record) { r.Evictions = &results.Evictions{Before: 9} }},
+			other: []change{finding(1)},
+		},
+		"a restart": {
+			own:   []change{finding(0), func(r *results.Record) { r.Events = []results.Event{{Kind: "restart"}} }},
+			other: []change{finding(1)},
+		},
+		"another load": {
+			own:   []change{finding(0), func(r *results.Record) { r.Config.Workload = map[string]any{"keys": 7} }},
+			other: []change{finding(1)},
+		},
+	} {
+		if got := foundLess([]*results.Record{runWith(c.own...)}, []*results.Record{runWith(c.other...)}); (got != nil) != c.less {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+func TestASideWithoutTheDataCannotWin(t *testing.T) {
+	for name, c := range map[string]struct {
+		baseFinds, otherFinds, slower float64
+		outcome, relativeGate, fill   string
+	}{
+		"an empty candidate that is faster": {baseFinds: 1, otherFinds: 0.01, slower: 0.5, outcome: NoClaim, relativeGate: CannotTell, fill: "B"},
+		"an empty candidate that is slower": {baseFinds: 1, otherFinds: 0.01, slower: 2, outcome: Worse, relativeGate: Broken, fill: "B"},
+		"an empty baseline that is faster":  {baseFinds: 0.01, otherFinds: 1, slower: 2, outcome: NoClaim, relativeGate: CannotTell, fill: "A"},
+		"an empty baseline that is slower":  {baseFinds: 0.01, otherFinds: 1, slower: 0.5, outcome: Better, relativeGate: Held, fill: "A"},
+	} {
+		got := comparison(t, changed(side("A", 6, 1), 6, finding(c.baseFinds)), changed(side("B", 6, c.slower), 6, finding(c.otherFinds)))
+		gates := got.Judge(gatesOf(t, "p99 < +20%", "p99 < 1s"))
+		if outcome := got.Against[0].Primary().Outcome; outcome != c.outcome || gates[0].Outcome != c.relativeGate || gates[1].Outcome != Held {
+			t.Errorf("%s: %s, with the gates %+v", name, outcome, gates)
+		}
+		if warnings := got.Notices.Of(dataDiffers); len(warnings) != 1 || warnings[0].Subject != c.fill || !strings.Contains(warnings[0].Text, "fill") {
+			t.Errorf("%s: got the warnings %+v", name, warnings)
+		}
+	}
+}
+
+func TestRunsThatUseUpTheDataGiveOnlyBounds(t *testing.T) {
+	for _, runs := range []int{2, 5} {
+		drained := changed(changed(side("A", runs, 1), runs, finding(0)), 1, finding(1))
+		slices.Reverse(drained.Runs) // the first run is the one that began first
+		c := comparison(t, drained)
+		gates := c.Judge(gatesOf(t, "throughput > 100", "p99 < 1s", "max < 1s"))
+		if kind := c.Sides[0].Figure("throughput").Kind; kind != assess.AtMost || !c.Notices.Has(dataDiffers) {
+			t.Errorf("%d runs: the throughput is %s, with the warnings %q", runs, kind, c.Warnings)
+		}
+		if slices.ContainsFunc(gates, func(g GateResult) bool { return g.Outcome != CannotTell }) {
+			t.Errorf("%d runs: got %+v", runs, gates)
+		}
+	}
+	filling := comparison(t, changed(changed(side("A", 5, 1), 5, finding(1)), 1, finding(0)))
+	if got := filling.Judge(gatesOf(t, "throughput > 100"))[0]; got.Outcome != Held || filling.Notices.Has(dataDiffers) {
+		t.Errorf("runs that find more: %+v, with the warnings %q", got, filling.Warnings)
+	}
+}
+
+func TestAFallToZero(t *testing.T) {
+	c := comparison(t, changed(side("A", 5, 1), 5, finding(0.9)), changed(side("B", 5, 1), 5, finding(0)))
+	change, gate := c.Against[0].Change("hits"), c.Judge(gatesOf(t, "hits > -5%"))[0]
+	if change.Outcome != Worse || change.Ratio != 0 || gate.Outcome != Broken || *gate.Value != -1 {
+		t.Errorf("got %+v and %+v", change, gate)
+	}
+	if _, err := json.Marshal(c); err != nil {
+		t.Error(err)
+	}
+	unsure := comparison(t, changed(side("A", 5, 1), 5, finding(0.9)), changed(changed(side("B", 5, 1), 5, finding(0.95)), 1, finding(0)))
+	if got := unsure.Against[0].Change("hits").Outcome; got != NotMeasured {
+		t.Errorf("one run with 0 among better ones: got %s", got)
+	}
+}
+
+func TestASideThatReadsLargerValuesOfAnotherIsNamed(t *testing.T) {
+	reading := func(name, valueSize string, replyBytes int64) Side {
+		return changed(side(name, 1, 1), 1, finding(1), func(r *results.Record) {
+			r.Config.Target = "redis://one"
+			r.Config.Workload = map[string]any{"value_size": valueSize}
+			r.Operations = []results.Operation{{Name: "GET", Requests: 1000, BytesIn: 1000 * replyBytes}}
+		})
+	}
+	for replyBytes, want := range map[int64]bool{40: false, 4000: true} {
+		if c := comparison(t, reading("A", "32", replyBytes), reading("B", "4000", 4000)); c.Notices.Has(dataDiffers) != want {
+			t.Errorf("replies of %d B: got the warnings %q", replyBytes, c.Warnings)
+		}
+	}
+}
