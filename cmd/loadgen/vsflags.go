@@ -141,6 +141,7 @@ func (o *runCommand) addGates(e *versus.Experiment) error {
 	}
 	e.Primary = o.metric
 	e.Gates = o.gates
+	e.Format = o.format
 	e.UndecidedPasses = o.undecidedPasses()
 	return nil
 }

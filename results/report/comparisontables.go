@@ -112,7 +112,7 @@ func (h *headline) sideSummary(index int) []human.Field {
 // withChange returns a cell with the ratio of a change and its interval.
 func withChange(cell human.Cell, change *compare.Change) human.Cell {
 	low, high := tables.Bounds(change.Interval)
-	return cell.With("change_ratio", tables.If(change.Ratio > 0, change.Ratio)).With("change_low_ratio", low).With("change_high_ratio", high)
+	return cell.With("change_ratio", tables.If(hasRatio(change), change.Ratio)).With("change_low_ratio", low).With("change_high_ratio", high)
 }
 
 func centerOf(side *compare.Summary, metric string) *float64 {

@@ -38,8 +38,10 @@ func EventsCSV(w io.Writer, records ...*results.Record) error {
 // NodesCSV writes a header and one line for each node, in the same form as
 // EventsCSV.
 func NodesCSV(w io.Writer, records ...*results.Record) error {
-	return linesCSV(w, records, func(rec *results.Record) []results.Node { return rec.Nodes })
+	return linesCSV(w, records, nodesOf)
 }
+
+func nodesOf(rec *results.Record) []results.Node { return rec.Nodes }
 
 // OperationsCSV writes a header and one line for each operation, in the same
 // form as EventsCSV. Each line ends with the system and its load.
@@ -52,6 +54,11 @@ func OperationsCSV(w io.Writer, records ...*results.Record) error {
 
 // linesCSV writes a line for each element of a list in the records.
 func linesCSV[T any](w io.Writer, records []*results.Record, of func(*results.Record) []T) error {
+	return output.WriteCSV(w, recordLines(records, of))
+}
+
+// recordLines returns the header and the lines of linesCSV.
+func recordLines[T any](records []*results.Record, of func(*results.Record) []T) [][]string {
 	lines := [][]string{append([]string{"run.name", "run.started"}, output.Flatten[T](recordColumns, nil).Names()...)}
 	for _, rec := range records {
 		for _, element := range of(rec) {
@@ -66,7 +73,7 @@ func linesCSV[T any](w io.Writer, records []*results.Record, of func(*results.Re
 			lines = append(lines, append(run, row.Texts()...))
 		}
 	}
-	return output.WriteCSV(w, lines)
+	return lines
 }
 
 // blankShortRates empties the rates of the periods around an event that are too short to have one.
@@ -108,8 +115,10 @@ func metricRows(rec *results.Record) (rows []metricRow) {
 // IntervalsCSV writes a line for each interval of the measurement: throughput,
 // errors and response times over time.
 func IntervalsCSV(w io.Writer, records ...*results.Record) error {
-	return linesCSV(w, records, func(rec *results.Record) []results.Interval { return rec.Intervals })
+	return linesCSV(w, records, intervalsOf)
 }
+
+func intervalsOf(rec *results.Record) []results.Interval { return rec.Intervals }
 
 // fieldUnits maps suffixes of field names to units.
 var fieldUnits = []struct{ end, unit string }{
@@ -174,7 +183,7 @@ func csvChange(change *compare.Change, base, other *compare.Summary) []string {
 	return []string{human.Clean(base.Name), human.Clean(other.Name), change.Metric, unit, strconv.FormatBool(change.Primary),
 		csvNumber(&base.Runs), csvNumber(tables.If(other.Name != "", other.Runs)),
 		csvNumber(centerOf(base, change.Metric)), csvNumber(centerOf(other, change.Metric)),
-		csvNumber(tables.If(change.Ratio > 0, change.Ratio)), csvNumber(low), csvNumber(high),
+		csvNumber(tables.If(hasRatio(change), change.Ratio)), csvNumber(low), csvNumber(high),
 		csvNumber(change.P), csvNumber(change.Corrected), csvNumber(change.Detectable),
 		csvNumber(change.Power5), csvNumber(change.RunsFor5), change.Outcome, human.Clean(change.Note)}
 }

@@ -20,6 +20,7 @@ import (
 //	headlinerows.go        which rows there are
 //	headlinepublished.go   the rows that are shown and not judged, also those by command
 //	headlinenodes.go       such rows for the nodes, and for each of several migrations
+//	headlineevictions.go   the rows of evicted keys
 //	headlinenotes.go       footnotes, and the warnings that they replace
 //	headlineconditions.go  the lines above the verdict
 //	headlineremarks.go     what a single system says next to its figures

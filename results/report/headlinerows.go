@@ -30,7 +30,7 @@ func (h *headline) allRows() []row {
 	}
 	rows := []row{
 		methodFirst, h.words("system", "product", systemText), h.ownRow("load", workloadTraits), h.optionsRow(), h.ownRow("CPUs", cpuTraits),
-		h.figures("downtime"), h.figures("detection").indented(),
+		h.downtimeRow(), h.figures("detection").indented(),
 	}
 	load := slices.Concat(h.throughputRows(), []row{h.latencyRow("p50"), h.latencyRow("p99").as(mainRow), h.rateRow()}, h.iterationRows())
 	move := []row{
@@ -70,8 +70,21 @@ func (h *headline) allRows() []row {
 			rows = append(rows, h.furtherRow(m.Name).as(worseRow))
 		}
 	}
-	return append(h.withTail(h.withPublished(rows)), h.counts("errors", errorsCell), h.unsentRow(), h.lostRow(),
+	rows = append(h.withTail(h.withPublished(rows)), h.evictionRows()...)
+	return append(rows, h.counts("errors", errorsCell), h.unsentRow(), h.lostRow(),
 		h.counts("verdict", h.verdictCell).as(verdictRow), h.words("gates", "gates", gatesText))
+}
+
+// downtimeRow returns the downtime, which is that of the longest outage. A single run lists its outages.
+func (h *headline) downtimeRow() row {
+	r := h.figures("downtime")
+	hadSeveral := func(rec *results.Record) bool {
+		return len(lists.Where(rec.Events, func(e results.Event) bool { return e.Outage != nil })) > 1
+	}
+	if !h.isOneRun() && slices.ContainsFunc(h.records(), hadSeveral) {
+		r.title = "longest downtime"
+	}
+	return r
 }
 
 func hasRow(rows []row, metric string) bool {

@@ -57,7 +57,7 @@ func phasesSection(rec *results.Record) human.Section {
 		return human.Section{}
 	}
 	t := human.NewTable("", "from … to", "target rate", "succeeded", "errors", "response p50", "p99", "p99.9", "max", "service p99", "steady",
-		"iterations", "iteration p99").Texts(1)
+		"iterations", "iteration p99", "hit ratio").Texts(1)
 	for _, p := range all {
 		response := p.Totals.Response
 		iterationRate, iterationP99 := phaseIterationCells(p)
@@ -69,7 +69,7 @@ func phasesSection(rec *results.Record) human.Section {
 			latencyCell("p999_us", response, response.P999), latencyCell("max_us", response, response.Max),
 			latencyCell("service_p99_us", p.Totals.Service, p.Totals.Service.P99),
 			human.Shown(steadyText(p.Steadiness)).With("steady", tables.If(p.Steadiness != nil, orZero(p.Steadiness).Steady)),
-			iterationRate, iterationP99)
+			iterationRate, iterationP99, phaseHitsCell(rec, p))
 	}
 	t = firstRows(maxPhases, t.Named("phases").WithoutEmpty())
 	return human.Section{ID: sectionPhases, Title: "Phases (each begins when the previous phase is answered)", Table: t,
@@ -82,6 +82,16 @@ func phaseRateCell(rec *results.Record, p results.MeasuredPhase) human.Cell {
 	if rec.Totals.ConditionalPerSec() > 0 {
 		return cell.With("conditional_ops_per_s", p.Totals.ConditionalPerSec())
 	}
+	return cell
+}
+
+// phaseHitsCell returns the hit ratio of a phase. It is blank if the run has none, which the servers may have disputed.
+func phaseHitsCell(rec *results.Record, p results.MeasuredPhase) human.Cell {
+	if rec.Totals.HitRatio == nil {
+		return human.Cell{}
+	}
+	cell := human.OptionalValue("hit_share", p.Totals.HitRatio, human.Percent)
+	cell.Fields[0].Added = true
 	return cell
 }
 

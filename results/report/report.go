@@ -78,6 +78,12 @@ const (
 	FormatHDRLog   = "hdrlog"
 )
 
+// runTableNames lists the tables that a run may have as CSV.
+var runTableNames = []string{
+	human.Summary, tables.SheetName, "latency", "migrations", "stages", "phases", "deliveries", "replicas", "stalls", "account", "skew", "agents",
+	gate.TableName, bycommand.IterationsName, rolesName, overtime.NodesName, bycommand.OutcomesName, migrationNodesName,
+}
+
 // runsOutput returns records in all formats, with a path for each. Only a page, CSV
 // and the exports can show more than the first record.
 func runsOutput(records []*results.Record, paths []string, o Options) Output {
@@ -95,9 +101,8 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 		}
 	}
 	return Output{
-		Name: "report",
-		Tables: []string{human.Summary, tables.SheetName, "latency", "migrations", "stages", "phases", "deliveries", "replicas", "stalls", "account", "skew", "agents", gate.TableName,
-			bycommand.IterationsName, rolesName, overtime.NodesName, bycommand.OutcomesName, migrationNodesName},
+		Name:   "report",
+		Tables: runTableNames,
 		Document: func(view output.View) *human.Document {
 			o := Options{Width: view.Width, Path: paths[0], Page: o.Page} // only a terminal has a width
 			switch view.Medium {

@@ -50,11 +50,11 @@ func (t suiteTest) isWorse(system int, metric string) bool {
 
 // worseBy returns the factor by which a system is worse than the baseline, or 0 if it is unknown.
 func (t suiteTest) worseBy(system int, metric string) float64 {
-	ratio := orZero(t.change(system, metric)).Ratio
-	if ratio > 0 && metricNamed(metric).Higher {
-		return 1 / ratio
+	change := t.change(system, metric)
+	if hasRatio(change) && metricNamed(metric).Higher {
+		return 1 / change.Ratio
 	}
-	return ratio
+	return orZero(change).Ratio
 }
 
 // worstChanges returns a line that repeats the largest losses of a system in the first table, if that table is long.

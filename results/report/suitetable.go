@@ -91,7 +91,7 @@ func (s *suite) changeCells(system int, metric string) []string {
 	changes := lists.Map(s.tests, func(t suiteTest) *compare.Change { return t.change(system, metric) })
 	texts := make([]string, len(changes))
 	for i, change := range changes {
-		if orZero(change).Ratio > 0 {
+		if hasRatio(change) {
 			texts[i] = changeText(change.Ratio)
 		}
 	}

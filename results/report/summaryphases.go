@@ -3,6 +3,7 @@ package report
 import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // briefPhasesSection returns the summary's row for each phase. With iterations, their rate and p99
@@ -11,7 +12,8 @@ func briefPhasesSection(rec *results.Record) human.Section {
 	if len(rec.Phases) == 0 || rec.Replay != nil {
 		return human.Section{}
 	}
-	t := human.NewTable("phase", "target", "ops/s", "p50", "p99", "errors", "iterations", "iteration p99")
+	t := human.NewTable("phase", "target", "ops/s", "p50", "p99", "errors", "iterations", "iteration p99", "hits")
+	showsHits := assess.Named("hits").MattersFor([]*results.Record{rec})
 	for _, p := range rec.Phases {
 		response := p.Totals.Response
 		iterationRate, iterationP99 := phaseIterationCells(p)
@@ -19,8 +21,12 @@ func briefPhasesSection(rec *results.Record) human.Section {
 		if p.Totals.Iterations == nil {
 			median = latencyText(response, response.P50)
 		}
+		hits := ""
+		if showsHits {
+			hits = phaseHitsCell(rec, p).Text
+		}
 		t.Add(p.Name, human.Number(p.TargetPerSec), human.Number(p.Totals.CountedPerSec()), median, latencyText(response, response.P99),
-			human.Count(p.Totals.Errors), iterationRate.Text, iterationP99.Text)
+			human.Count(p.Totals.Errors), iterationRate.Text, iterationP99.Text, hits)
 	}
 	return human.Section{Gap: true, Table: t.WithoutEmpty(), Notes: conditionalNotes(rec)}
 }

@@ -50,6 +50,7 @@ const (
 	afterTestWave                // see WithTest
 	TailWave                     // the maximum, and percentiles that a comparison has on request
 	CollectedTestWave            // TestColumn in the rows that are collected from several folders
+	EvictionWave                 // the keys that were evicted
 )
 
 // The footnote of a percentile that is shown although few requests were slower.

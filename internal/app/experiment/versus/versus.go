@@ -34,6 +34,8 @@ type Experiment struct {
 	Most    time.Duration   // time budget of turns, after which no new run starts; 0: no limit
 	Primary *compare.Metric // nil selects the default
 	Gates   []compare.Gate
+	// Format is the format in which the caller will print the comparison, or "". Prepare refuses one that will have no rows.
+	Format string
 	// UndecidedPasses allows gates whose metric the runs will not measure.
 	UndecidedPasses bool
 	// GatesJudgeFirst applies absolute gates to the first side too, which is then no baseline.
@@ -118,6 +120,9 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 		if err := e.setups[i].CheckGates(gates, e.UndecidedPasses); err != nil {
 			return "", fmt.Errorf("system %s: %w", e.Sides[i].Name, err)
 		}
+	}
+	if !slices.ContainsFunc(e.setups, func(s *run.Setup) bool { return s.WhyNoTable(e.Format) == "" }) {
+		return "", app.Usagef("--format %s: this comparison will have no such rows, since %s", e.Format, e.setups[0].WhyNoTable(e.Format))
 	}
 	EqualPriority(e.Sides, e.setups)
 	name = "runs"
