@@ -13,7 +13,7 @@
 // and reads no clock.
 //
 // A replay keeps the recorded clients: targets/wire/recorded.go sends each request on its client's
-// connection, and internal/app/engine/staging decides whether keys may keep their names. Each
+// connection, and internal/app/engine/replayprep decides whether keys may keep their names. Each
 // departure from the log is counted, and is a notice. The pieces of a request are joined before any
 // sink sees them (internal/load/request/pieces.go).
 package replay

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/progress"
+	"slotbench/internal/app/engine/replayprep"
 	"slotbench/internal/app/engine/sinks"
-	"slotbench/internal/app/engine/staging"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/notice"
@@ -33,7 +33,7 @@ func (r *replayed) preloadFor(ctx context.Context, o replay.Options) error {
 	if o.Survey == nil {
 		return nil
 	}
-	o.Loaded = staging.LoadScripts(ctx, r.target, o.Survey, r.statement.Libraries())
+	o.Loaded = replayprep.LoadScripts(ctx, r.target, o.Survey, r.statement.Libraries())
 	o.NowNanos = func() int64 { return time.Now().UnixNano() }
 	// If keys must expire at certain points of the load, its start is fixed before they are written.
 	for attempt := 1; ; attempt++ {
@@ -125,7 +125,7 @@ func (r *replayed) removeLogKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	notices, err := staging.RemoveStrays(ctx, r.Cluster.Access(), topology, &o, r.Overwrite || !r.target.Attached())
+	notices, err := replayprep.RemoveStrays(ctx, r.Cluster.Access(), topology, &o, r.Overwrite || !r.target.Attached())
 	r.rec.Notices = notice.Merge(r.rec.Notices, notices)
 	return err
 }

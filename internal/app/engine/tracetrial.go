@@ -6,9 +6,9 @@ import (
 
 	"slotbench/internal/app/engine/metrics"
 	"slotbench/internal/app/engine/progress"
+	"slotbench/internal/app/engine/replayprep"
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/engine/sinks"
-	"slotbench/internal/app/engine/staging"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/human"
@@ -52,7 +52,7 @@ func (r *replayed) readLoop(ctx context.Context) (err error) {
 		r.rec.Notify(logTooLong.Newf("the trials use only the first %s of the recording, because they keep it in memory",
 			human.Seconds(float64(r.loop.Counts.SpanNanos)/1e9)))
 	}
-	r.room, err = staging.RoomForCopies(ctx, r.target, r.chosen)
+	r.room, err = replayprep.RoomForCopies(ctx, r.target, r.chosen)
 	return err
 }
 

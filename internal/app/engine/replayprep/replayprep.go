@@ -1,4 +1,4 @@
-// Package staging fits the replay of MONITOR logs to a target. It decides which names the
+// Package replayprep fits the replay of MONITOR logs to a target. It decides which names the
 // keys get, loads the scripts, and finds the keys that scripts have left. It sends no load.
 //
 //	target                                names of the keys   RDB files
@@ -6,7 +6,7 @@
 //	empty, but other clients use it       with the prefix     restored under the prefix
 //	holds keys, and the logs only read    as recorded         not read
 //	holds keys, or --key-prefix is given  with the prefix     restored under the prefix
-package staging
+package replayprep
 
 import (
 	"cmp"
