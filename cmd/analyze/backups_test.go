@@ -22,7 +22,7 @@ import (
 	"slotbench/internal/app/analyze/diff"
 	"slotbench/internal/app/analyze/keys"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
@@ -261,7 +261,7 @@ func TestABackupIsTheSameHoweverItIsKept(t *testing.T) {
 			lost := 1 + c.random.IntN(len(c.keys)-1)
 			folder = c.save(habit, lost).folder(t)
 			c.keys = slices.Delete(c.keys, lost, lost+1)
-			c.check(t, "a shard is missing", keysReport(t, "", folder), string(inventory.MissingKeys.Code))
+			c.check(t, "a shard is missing", keysReport(t, "", folder), string(backupfiles.MissingKeys.Code))
 		})
 	}
 }
@@ -392,7 +392,7 @@ func TestTheTimeOfADataFolder(t *testing.T) {
 		{copied: copied, noDump: true, stamped: true}: changed,
 	} {
 		folder.dumped = dumpedAt
-		if r := keysReport(t, "", folder.write(t)); r.Keys != 101 || r.Source.Time.Unix() != want || r.Notices.Has(inventory.DatedByDump) != (want == dumpedAt) {
+		if r := keysReport(t, "", folder.write(t)); r.Keys != 101 || r.Source.Time.Unix() != want || r.Notices.Has(backupfiles.DatedByDump) != (want == dumpedAt) {
 			t.Errorf("%+v: %d keys of %v, want 101 of %v; notices %v", folder, r.Keys, r.Source.Time, time.Unix(want, 0).UTC(), r.Notices.Codes())
 		}
 	}

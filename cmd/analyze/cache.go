@@ -18,8 +18,8 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/unpack"
 	"slotbench/internal/keys/accesses"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/hitcurve"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/clustermap"
@@ -103,7 +103,7 @@ func (p *program) cache(ctx context.Context, o *cacheOptions, args []string) err
 	if err != nil {
 		return err
 	}
-	files, err := p.takeInventory(ctx, args, inventory.Options{Traffic: !running, Literal: o.reading.format().Literal(), Complete: p.areRecorded(args)})
+	files, err := p.takeInventory(ctx, args, backupfiles.Options{Traffic: !running, Literal: o.reading.format().Literal(), Complete: p.areRecorded(args)})
 	if err != nil {
 		return err
 	}
@@ -283,7 +283,7 @@ func (p *program) readTraffic(ctx context.Context, o *cacheOptions, logs []strin
 
 // readDumps calls visit with the keys of the keysets. Each must be whole, since a key that
 // it lacks counts as missing. files is their inventory, or nil.
-func (p *program) readDumps(ctx context.Context, o *cacheOptions, dumps []string, files *inventory.Inventory, visit func(*keyset.Key)) error {
+func (p *program) readDumps(ctx context.Context, o *cacheOptions, dumps []string, files *backupfiles.Inventory, visit func(*keyset.Key)) error {
 	cluster := len(o.report.NodeNames) > 0
 	reading := o.reading
 	reading.monitor = 0

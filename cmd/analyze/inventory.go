@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/app/analyze/report"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/redis/slot"
@@ -16,7 +16,7 @@ import (
 
 // inventories holds those that a command has taken, by their arguments. Each is taken once,
 // since that may use up a pipe.
-type inventories map[string]*inventory.Inventory
+type inventories map[string]*backupfiles.Inventory
 
 func (all inventories) close() {
 	for _, v := range all {
@@ -27,18 +27,18 @@ func (all inventories) close() {
 func inputsKey(inputs []string) string { return fmt.Sprintf("%q", inputs) }
 
 // inventoryOf returns what the inputs stand for.
-func (p *program) inventoryOf(ctx context.Context, o *readingOptions, inputs []string) (*inventory.Inventory, error) {
+func (p *program) inventoryOf(ctx context.Context, o *readingOptions, inputs []string) (*backupfiles.Inventory, error) {
 	inputs, err := p.expandRecordings(inputs, (*recording.Recording).Inputs)
 	if err != nil {
 		return nil, err
 	}
-	return p.takeInventory(ctx, inputs, inventory.Options{
+	return p.takeInventory(ctx, inputs, backupfiles.Options{
 		Traffic: o.traffic || o.byOps, Literal: o.format().Literal(), Complete: p.areRecorded(inputs), Threads: o.threads,
 		Stdin: interruptibleReader(ctx, p.stdin),
 	})
 }
 
-func (p *program) takeInventory(ctx context.Context, inputs []string, o inventory.Options) (*inventory.Inventory, error) {
+func (p *program) takeInventory(ctx context.Context, inputs []string, o backupfiles.Options) (*backupfiles.Inventory, error) {
 	key := fmt.Sprint(inputsKey(inputs), o.Traffic)
 	if v := p.taken[key]; v != nil {
 		return v, nil
@@ -48,7 +48,7 @@ func (p *program) takeInventory(ctx context.Context, inputs []string, o inventor
 	if pattern := p.patterns[inputsKey(inputs)]; pattern != "" {
 		o.Command = func(_, files []string) string { return p.commandLine.WithPattern(pattern, files) }
 	}
-	v, err := inventory.Take(ctx, inputs, o)
+	v, err := backupfiles.Take(ctx, inputs, o)
 	if errors.Is(err, errInterrupted) {
 		return nil, fmt.Errorf("%w before any key was counted", errInterrupted)
 	} else if err == nil {
@@ -75,7 +75,7 @@ func (p *program) owners(ctx context.Context, o *readingOptions, inputs []string
 }
 
 // inventoryWithNodes is inventoryOf for a command that asks for the Layout.
-func (p *program) inventoryWithNodes(ctx context.Context, o *readingOptions, inputs []string) (*inventory.Inventory, error) {
+func (p *program) inventoryWithNodes(ctx context.Context, o *readingOptions, inputs []string) (*backupfiles.Inventory, error) {
 	v, err := p.inventoryOf(ctx, o, inputs)
 	if err == nil {
 		defer p.progress.Watch(live.Step("comparing the slots of the files"))()

@@ -13,7 +13,7 @@ import (
 	"slotbench/internal/app/analyze/diff"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/testkit"
 )
 
@@ -62,7 +62,7 @@ func TestTheWarningHasTheCommandForTheOtherReading(t *testing.T) {
 			} {
 				keys, notices := read(map[string][]string{"keys": {input}, "diff": {earlier, input, "--interval", "1d"}}[command])
 				got := []uint64{keys}
-				for _, args := range pasted(t, notices.Of(inventory.Ambiguous)) {
+				for _, args := range pasted(t, notices.Of(backupfiles.Ambiguous)) {
 					keys, _ := read(args[1:])
 					got = append(got, keys)
 				}
@@ -98,7 +98,7 @@ func TestListsAndRowsKeepTheirNodes(t *testing.T) {
 		}
 	}
 	expect(t, []string{"keys", rows, "--format", "csv-nodes"}, "127.0.0.1:7001")
-	if r := keysReport(t, "", backup, scans.folder(t)); r.Keys != want.Keys || len(r.Notices.Of(inventory.Ambiguous)) != 1 {
+	if r := keysReport(t, "", backup, scans.folder(t)); r.Keys != want.Keys || len(r.Notices.Of(backupfiles.Ambiguous)) != 1 {
 		t.Errorf("a folder of texts next to a backup: %d keys with %q, want %d", r.Keys, r.Notices.Serious().Texts(), want.Keys)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/app/analyze/keys"
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/analyze/report"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/tap"
@@ -117,9 +117,9 @@ type planOptions struct {
 	countFor    time.Duration
 
 	plan        plan.Options
-	inFiles     *inventory.Inventory // nil unless it knows the nodes
-	lacksNodes  bool                 // the inputs do, so the figures of the plan are unknown
-	whatIfNodes [2]int               // the smallest and the largest number of nodes for --what-if
+	inFiles     *backupfiles.Inventory // nil unless it knows the nodes
+	lacksNodes  bool                   // the inputs do, so the figures of the plan are unknown
+	whatIfNodes [2]int                 // the smallest and the largest number of nodes for --what-if
 }
 
 func newPlan(p *program) *cobra.Command {

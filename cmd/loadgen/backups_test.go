@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
@@ -97,7 +97,7 @@ func TestReplayRestoresABackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	rec := replayed(t, 0, folder, "--target", "redis://"+target, "--keep")
-	if keys := string(peer.Dial(t, target).Do("KEYS", "user:*")); strings.Count(keys, "user:") != 900 || !rec.Notices.Has(inventory.Described) {
+	if keys := string(peer.Dial(t, target).Do("KEYS", "user:*")); strings.Count(keys, "user:") != 900 || !rec.Notices.Has(backupfiles.Described) {
 		t.Errorf("the target has %d keys, want 900; notices: %s", strings.Count(keys, "user:"), rec.Notices.Codes())
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	backups "slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/rdb"
 	"slotbench/targets/admin"
 )
@@ -77,10 +77,10 @@ type LogLine struct {
 	// Begin: Backup is nil for a running source, and Filters is "" if all keys are
 	// copied. Named is set if the user chose the name of the log when it was created.
 	// Guessed is set if only the keys of the backup have matched it to the log.
-	Backup  *backups.Provenance `json:"backup,omitempty"`
-	Filters string              `json:"filters,omitempty"`
-	Named   bool                `json:"named,omitempty"`
-	Guessed bool                `json:"guessed,omitempty"`
+	Backup  *backupfiles.Provenance `json:"backup,omitempty"`
+	Filters string                  `json:"filters,omitempty"`
+	Named   bool                    `json:"named,omitempty"`
+	Guessed bool                    `json:"guessed,omitempty"`
 	// Followed, Switched: Changes is the number of keys that were written
 	// or deleted after everything had been copied.
 	Changes  int64    `json:"changes,omitempty"`

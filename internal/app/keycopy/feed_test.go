@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	backup "slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -57,7 +57,7 @@ func into(t *testing.T, s *peer.Server, path string) (*peer.Conn, error) {
 
 func logAt(t *testing.T, path string) *FileLog {
 	t.Helper()
-	found, err := backup.Take(t.Context(), []string{path}, backup.Options{})
+	found, err := backupfiles.Take(t.Context(), []string{path}, backupfiles.Options{})
 	if err != nil || len(found.Saves) != 1 {
 		t.Fatalf("%s is not one append-only file: %v", path, err)
 	}

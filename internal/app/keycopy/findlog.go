@@ -18,24 +18,24 @@ import (
 	"strings"
 	"time"
 
-	backups "slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 )
 
 // relationTo compares the source of a run with that of an earlier one, by their first lines.
-func (l *LogLine) relationTo(earlier *LogLine) backups.Relation {
+func (l *LogLine) relationTo(earlier *LogLine) backupfiles.Relation {
 	switch {
 	case l.Backup != nil && earlier.Backup != nil:
 		return l.Backup.RelationTo(earlier.Backup)
 	case overlap(l.Source, earlier.Source): // version 1 knows a backup only by the names of its files
-		return backups.Relation{Proof: backups.SamePath}
+		return backupfiles.Relation{Proof: backupfiles.SamePath}
 	}
-	return backups.Relation{}
+	return backupfiles.Relation{}
 }
 
 // continues reports whether the evidence shows that a run has the source of an earlier one, in no older state.
 func (l *LogLine) continues(earlier *LogLine) bool {
 	r := l.relationTo(earlier)
-	return r.Proof != backups.NoProof && !r.Older
+	return r.Proof != backupfiles.NoProof && !r.Older
 }
 
 // hasPath reports whether the source of a run is a backup that has not come through a pipe.
@@ -43,7 +43,7 @@ func (l *LogLine) hasPath() bool {
 	if l.Backup == nil {
 		return false
 	}
-	return slices.ContainsFunc(l.Backup.Saves, func(s backups.SaveFacts) bool { return s.Path != "" })
+	return slices.ContainsFunc(l.Backup.Saves, func(s backupfiles.SaveFacts) bool { return s.Path != "" })
 }
 
 // sourceName returns the source in the first line of a run, for a message.
@@ -210,7 +210,7 @@ func (l *foundLog) matchOf(now, last *LogLine) match {
 	switch {
 	case now.continues(last):
 		return proved
-	case l.guessedBy != nil && last.relationTo(l.begin).Proof == backups.SameContent:
+	case l.guessedBy != nil && last.relationTo(l.begin).Proof == backupfiles.SameContent:
 		return guessed
 	}
 	return declared

@@ -13,7 +13,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	backups "slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
@@ -98,7 +98,7 @@ type Options struct {
 	// else begins one with this name or a similar one. If both are "", there is no log.
 	DefaultLog string
 	// Backup identifies a source that consists of files. Without it, only their names do.
-	Backup *backups.Provenance
+	Backup *backupfiles.Provenance
 	// Progress, if not nil, is updated during the copy.
 	Progress *Progress
 
@@ -171,7 +171,7 @@ type copying struct {
 	journal *journal
 	others  *otherLogs // nil without a log
 	// relation is what the source is to the one before it in the log.
-	relation backups.Relation
+	relation backupfiles.Relation
 	facts    runFacts
 	may      permissions
 	oldLog   bool    // the log's last run has schema 1

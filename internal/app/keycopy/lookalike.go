@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	backups "slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 )
 
 // hasLookalike reports whether the backups in a log have had over half of the keys of a backup at
@@ -41,9 +41,9 @@ func (l *foundLog) hasLookalike(now *LogLine, logs []foundLog, like *owned) bool
 }
 
 // saveBefore returns the latest backup in a log that a run does not merely repeat, or nil.
-func (l *foundLog) saveBefore(now *LogLine) *backups.Provenance {
+func (l *foundLog) saveBefore(now *LogLine) *backupfiles.Provenance {
 	for _, run := range slices.Backward(l.runs) {
-		if now.relationTo(run).Proof != backups.SameContent {
+		if now.relationTo(run).Proof != backupfiles.SameContent {
 			return run.Backup
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	backups "slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/text/shell"
 )
 
@@ -77,7 +77,7 @@ func (c *copying) settleOtherLogs() {
 		return
 	}
 	for _, l := range c.others.logs {
-		related := c.others.now.relationTo(l.begin).Proof != backups.NoProof
+		related := c.others.now.relationTo(l.begin).Proof != backupfiles.NoProof
 		if len(c.others.conflicts) == 0 && !related { // reading it takes about as long as its copy did
 			continue
 		}

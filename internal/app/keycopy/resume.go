@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
-	backups "slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 )
@@ -24,11 +24,11 @@ type resumeState struct {
 	source, target *Lineage // from the last EventOrigins
 	wrote          string   // when the last run began that wrote keys or was complete
 
-	relation backups.Relation // of the latest run's source to the last one with other files
-	ties     tie              // of the keys that the latest run writes
-	guessed  bool             // some run was matched to the log only by its keys
-	mixed    bool             // some run has read other files than this one
-	moved    bool             // the latest run's files are at another path than those before; repeating that run does not change it
+	relation backupfiles.Relation // of the latest run's source to the last one with other files
+	ties     tie                  // of the keys that the latest run writes
+	guessed  bool                 // some run was matched to the log only by its keys
+	mixed    bool                 // some run has read other files than this one
+	moved    bool                 // the latest run's files are at another path than those before; repeating that run does not change it
 }
 
 // start reads the first line of a run.
@@ -46,7 +46,7 @@ func (r *resumeState) start(l *LogLine) {
 		r.ties |= sameFiles
 	}
 	if r.begin != nil {
-		if relation := l.relationTo(r.begin); relation.Proof != backups.SameContent {
+		if relation := l.relationTo(r.begin); relation.Proof != backupfiles.SameContent {
 			r.relation = relation
 		}
 		r.moved = r.hasMoved(l)
@@ -69,7 +69,7 @@ func (r *resumeState) hasMoved(l *LogLine) bool {
 	if l.Backup == nil || r.begin.Backup == nil {
 		return false
 	}
-	repeats := l.relationTo(r.begin).Proof == backups.SameContent
+	repeats := l.relationTo(r.begin).Proof == backupfiles.SameContent
 	return !l.Backup.SharesPath(r.begin.Backup) || (repeats && r.moved)
 }
 

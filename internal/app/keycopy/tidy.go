@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	backups "slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/shell"
 )
@@ -81,8 +81,8 @@ func emptiedRanges(has, gone *perSlot) (slots SlotSet) {
 // seemsForeign reports whether a source is probably another server than the one that was
 // copied before, given how many of the copied keys it has (common) and lacks (gone). A loop may
 // fetch the backup of each server to one path, and two applications may share a few names.
-func seemsForeign(proof backups.Proof, common, gone int) bool {
-	return common == 0 || (proof < backups.SameID && gone >= max(fewShardKeys, fewKeysRatio*common))
+func seemsForeign(proof backupfiles.Proof, common, gone int) bool {
+	return common == 0 || (proof < backupfiles.SameID && gone >= max(fewShardKeys, fewKeysRatio*common))
 }
 
 // tidy deletes the keys that the copy has written earlier, but that the source no

@@ -8,14 +8,14 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/keycopy/aofload"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 )
 
 // replayFiles is what the arguments of a replay stand for.
 type replayFiles struct {
-	*inventory.Inventory
+	*backupfiles.Inventory
 	readable []string // its paths, with RDB files in place of append-only files
 }
 
@@ -62,7 +62,7 @@ func (r *Runner) replayFiles(args []string, line shell.Line) (files replayFiles,
 		case <-ctx.Done():
 		}
 	}()
-	if files.Inventory, err = inventory.Take(ctx, args, inventory.Options{Traffic: true, Command: line.WithFiles, Watch: r.Progress.Watch}); err != nil {
+	if files.Inventory, err = backupfiles.Take(ctx, args, backupfiles.Options{Traffic: true, Command: line.WithFiles, Watch: r.Progress.Watch}); err != nil {
 		return files, err
 	}
 	if files.readable, err = aofload.AsDumps(ctx, files.Inventory, ""); err != nil {

@@ -2,7 +2,7 @@
 // together. A snapshot consists of NAME-summary.dfs, which stands for all of it, and a
 // numbered file for each thread: NAME-0000.dfs and so on. Package rdb reads their content.
 //
-// It never chooses among several snapshots: package inventory does.
+// It never chooses among several snapshots: package backupfiles does.
 package dfs
 
 import (

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/aof"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/rdb"
@@ -66,7 +66,7 @@ func (o *Options) countsChanges() bool { return o.ChangesAsOps && !o.opsFromLog 
 
 // dateLog gives all files of an append-only save one time: its last timestamp, or the time
 // that the inventory has found.
-func dateLog(files []Note, save *inventory.Save) {
+func dateLog(files []Note, save *backupfiles.Save) {
 	micros, copied := save.TakenUnix()*1e6, save.CopiedUnix()
 	for _, f := range files {
 		if f.Period.Known() {

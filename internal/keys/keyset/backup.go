@@ -11,7 +11,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -84,13 +84,13 @@ func (s *Summary) addInventory(o *Options) {
 }
 
 // FindNodes completes an inventory whose inputs are the lists or summary files of a cluster's nodes, or rows that name them.
-func FindNodes(ctx context.Context, v *inventory.Inventory, format Format, threads int) {
-	v.FindNodesInRows(func(path string) *inventory.RowNodes { return nodesOfRows(ctx, v, path) })
+func FindNodes(ctx context.Context, v *backupfiles.Inventory, format Format, threads int) {
+	v.FindNodesInRows(func(path string) *backupfiles.RowNodes { return nodesOfRows(ctx, v, path) })
 	v.FindNodesInLists(slotCounter(ctx, format, threads))
 }
 
 // slotCounter reads a whole list only if its beginning avoids a range of slots, or has too few slots to tell.
-func slotCounter(ctx context.Context, format Format, threads int) inventory.SlotCounter {
+func slotCounter(ctx context.Context, format Format, threads int) backupfiles.SlotCounter {
 	const headBytes, fewSlots = 1 << 20, 32
 	bySlot := func(input string, stdin io.Reader) []uint64 {
 		s, _ := Read(ctx, []string{input}, Options{Format: format, Threads: threads, Stdin: stdin, BinsOnly: true}) // the real reading reports errors
@@ -104,7 +104,7 @@ func slotCounter(ctx context.Context, format Format, threads int) inventory.Slot
 		defer file.Close()
 		if info, err := file.Stat(); err == nil && info.Size() > headBytes && !isSummary {
 			head := bySlot("-", io.LimitReader(file, headBytes))
-			if lists.SumOf(head, func(n uint64) uint64 { return min(n, 1) }) > fewSlots && inventory.Gaps(head, nil) == nil {
+			if lists.SumOf(head, func(n uint64) uint64 { return min(n, 1) }) > fewSlots && backupfiles.Gaps(head, nil) == nil {
 				return nil
 			}
 		}

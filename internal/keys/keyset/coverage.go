@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -23,7 +23,7 @@ func (s *Summary) Coverage() notice.List {
 		notices.Add(s.missing...)
 	}
 	if gaps := s.keyGaps(); len(gaps) > 0 && s.nodes.layout == nil {
-		notices.Add(inventory.Missing(gaps))
+		notices.Add(backupfiles.Missing(gaps))
 	}
 	return append(notices, missingRequests(s.requestGaps())...)
 }
@@ -45,13 +45,13 @@ func (s *Summary) hasOnly(formats ...Format) bool {
 func (s *Summary) keyGaps() []slot.Range {
 	switch {
 	case s.Recipe().PicksSlots && s.picked == nil: // a summary file does not list the slots of its filter
-		return inventory.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), nil)
+		return backupfiles.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), nil)
 	case s.hasOnly(Monitor) || slices.ContainsFunc(s.Inputs, func(in Note) bool { return in.Format == Live }):
 		return nil
 	case s.IsStandalone():
 		return nil
 	case s.nodes.layout == nil:
-		return inventory.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), s.picked)
+		return backupfiles.Gaps(s.Bins.BySlot(Keys, slot.DefaultCount), s.picked)
 	case len(s.missing) > 0:
 		return s.nodes.layout.Owners.Owned(slot.NoOwner)
 	}
@@ -69,13 +69,13 @@ func (s *Summary) requestGaps() []slot.Range {
 	} else if l := s.nodes.layout; l != nil && l.From != "" {
 		return l.Owners.Owned(slot.NoOwner)
 	}
-	return inventory.Gaps(s.Bins.BySlot(Ops, slot.DefaultCount), keys)
+	return backupfiles.Gaps(s.Bins.BySlot(Ops, slot.DefaultCount), keys)
 }
 
 // RequestCoverage returns a notice if logs seem to lack a node. The arguments hold a
 // count for each slot; keys is nil if only the logs are known.
 func RequestCoverage(requests, keys []uint64) notice.List {
-	return missingRequests(inventory.Gaps(requests, keys))
+	return missingRequests(backupfiles.Gaps(requests, keys))
 }
 
 func missingRequests(gaps []slot.Range) notice.List {
@@ -83,7 +83,7 @@ func missingRequests(gaps []slot.Range) notice.List {
 		return nil
 	}
 	return notice.List{MissingRequests.Newf("No request is for the slots %s. MONITOR shows only one node: "+
-		"give the logs of all primaries, or what follows from the requests is wrong.", inventory.DescribeGaps(gaps))}
+		"give the logs of all primaries, or what follows from the requests is wrong.", backupfiles.DescribeGaps(gaps))}
 }
 
 // maxOfKind limits the notices of one kind that are spelled out.
@@ -91,7 +91,7 @@ const maxOfKind = 2
 
 func firstOfEachKind(all notice.List) (notices notice.List) {
 	for _, kind := range []notice.Kind{
-		Overlap, DifferentTimes, MissingRequests, Duplicate, CommonTime, inventory.Ambiguous, inventory.MixedDates, inventory.OtherLayout, inventory.DatedByDump,
+		Overlap, DifferentTimes, MissingRequests, Duplicate, CommonTime, backupfiles.Ambiguous, backupfiles.MixedDates, backupfiles.OtherLayout, backupfiles.DatedByDump,
 		tap.ReadsMissing, tap.Unwatched,
 	} {
 		own := all.Of(kind)

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
 // nodeFiles is what the inventory knows about the nodes that have written the inputs.
 type nodeFiles struct {
-	layout     *inventory.Layout
+	layout     *backupfiles.Layout
 	emptySaves int
 	owners     *slot.Topology // the real ones, or nil
 	holders    map[string]int // by path, a node of owners
@@ -133,7 +133,7 @@ func (c Covered) Unknown(t *slot.Topology) (nodes []int) {
 
 // String says which slots are covered, and what to give instead.
 func (c Covered) String() string {
-	return fmt.Sprintf("the input covers only the slots %s; give the files of all primaries, or the cluster's URL", inventory.DescribeGaps(c))
+	return fmt.Sprintf("the input covers only the slots %s; give the files of all primaries, or the cluster's URL", backupfiles.DescribeGaps(c))
 }
 
 // Lead returns the line that begins a report on a part, or nothing for a whole cluster.

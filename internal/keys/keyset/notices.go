@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/text/human"
 )
 
@@ -19,9 +19,9 @@ const (
 
 // The notices of Summary.Coverage. They apply to all that is computed from the inputs.
 var (
-	Duplicate       = inventory.Duplicate                               // an input was left out, since another has its keys or requests
-	Overlap         = inventory.Overlap                                 // keys or requests probably count twice
-	MissingKeys     = inventory.MissingKeys                             // those of a node, probably
+	Duplicate       = backupfiles.Duplicate                             // an input was left out, since another has its keys or requests
+	Overlap         = backupfiles.Overlap                               // keys or requests probably count twice
+	MissingKeys     = backupfiles.MissingKeys                           // those of a node, probably
 	MissingRequests = notice.Define("missing_requests", notice.Warning) // those to a node, probably
 	CommonTime      = notice.Define("common_time", notice.Note)         // logs count only for the time that all of them cover
 	DifferentTimes  = notice.Define("different_times", notice.Warning)  // logs cover times that differ too much for that to be safe

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/threadload"
 	"slotbench/internal/load/traffic"
@@ -109,7 +109,7 @@ type Options struct {
 	Watch live.Watcher
 	scans *walk.Progress // counts the keys of running servers
 	// Inventory is that of the inputs. If it is nil, Read takes it.
-	Inventory *inventory.Inventory
+	Inventory *backupfiles.Inventory
 	// Unwatched holds what recordings say about replicas that their logs lack, for Summary.Coverage.
 	Unwatched notice.List
 	// Owners, if not nil, is the real topology, for Summary.Strays.

@@ -7,7 +7,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/redisclient"
@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// Package inventory chooses among the files that servers have written. Running servers, summary
+// Package backupfiles chooses among the files that servers have written. Running servers, summary
 // files and lists are compared here, with each other and with those files.
 //
 // Inputs overlap in two ways. If their origin proves it (one file, one running
@@ -44,7 +44,7 @@ func (all origins) rival(id, name string) *origin {
 // claim returns a duplicateError if another dump has the data of this one.
 // Otherwise this one counts from now on.
 func (all origins) claim(name string, dump rdb.Info) error {
-	id := inventory.ReplicationID(&dump)
+	id := backupfiles.ReplicationID(&dump)
 	if id == "" {
 		return nil
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/footprint"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/keys/threadload"
@@ -274,7 +274,7 @@ func (n *Note) Row() InputRow {
 	}
 	if n.Format == RDB {
 		row.ClusterNode = n.Dump.Cluster
-		row.ReplicationID = inventory.ReplicationID(&n.Dump)
+		row.ReplicationID = backupfiles.ReplicationID(&n.Dump)
 	}
 	if n.Scanned.Server != "" {
 		row.Scanned = ScannedRow{n.Scanned.Product.String(), n.Scanned.Server, n.Scanned.Cluster}

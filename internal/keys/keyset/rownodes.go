@@ -15,12 +15,12 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/unpack"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/slot"
 )
 
 // nodesOfRows applies readRowNodes to a file. It leaves alone what can be read only once.
-func nodesOfRows(ctx context.Context, v *inventory.Inventory, path string) (nodes *inventory.RowNodes) {
+func nodesOfRows(ctx context.Context, v *backupfiles.Inventory, path string) (nodes *backupfiles.RowNodes) {
 	if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
@@ -44,9 +44,9 @@ type rowPlace struct {
 
 // readRowNodes returns the nodes in the output of analyze dump. It returns nil for any other text, and
 // if a row has no node or contradicts another.
-func readRowNodes(ctx context.Context, text *bufio.Reader) *inventory.RowNodes {
+func readRowNodes(ctx context.Context, text *bufio.Reader) *backupfiles.RowNodes {
 	next := placeReader(text)
-	found := &inventory.RowNodes{BySlot: make([]string, slot.DefaultCount)}
+	found := &backupfiles.RowNodes{BySlot: make([]string, slot.DefaultCount)}
 	for next != nil && ctx.Err() == nil {
 		row, err := next()
 		if errors.Is(err, io.EOF) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/testkit"
 )
 
@@ -48,7 +48,7 @@ func TestFoldersOfSnapshots(t *testing.T) {
 			inputs, _ := filepath.Glob(c.inputs)
 			for _, o := range []Options{{Threads: 2}, {Threads: 1, Checksums: ChecksumNever}} {
 				s, err := Read(t.Context(), inputs, o)
-				got := fmt.Sprintf("%d keys in %v. %s", s.Keys, s.Names, strings.Join(s.Notices().Of(Duplicate, Overlap, inventory.Ambiguous, PartOfSnapshot).Texts(), " "))
+				got := fmt.Sprintf("%d keys in %v. %s", s.Keys, s.Names, strings.Join(s.Notices().Of(Duplicate, Overlap, backupfiles.Ambiguous, PartOfSnapshot).Texts(), " "))
 				if err != nil {
 					got = err.Error()
 				}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 )
@@ -50,7 +50,7 @@ type ServerLoad struct {
 // ByServer returns the keys of each server, if the inputs are several servers that form no cluster.
 // A cluster that was read through its URL counts as one server. Otherwise it returns nil.
 func (s *Summary) ByServer() (servers []ServerLoad) {
-	doubts := s.overlaps.Of(Overlap, inventory.Ambiguous, inventory.MixedDates)
+	doubts := s.overlaps.Of(Overlap, backupfiles.Ambiguous, backupfiles.MixedDates)
 	mayBeSavesOfOne := len(doubts) > 0 && !s.hasOnly(Live, Monitor)
 	if s.Partial || mayBeSavesOfOne {
 		return nil

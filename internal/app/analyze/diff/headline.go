@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"slotbench/internal/app/analyze/report"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
@@ -21,7 +21,7 @@ func (r *Report) lead() []human.Line {
 	case r.common.slots == nil:
 		return human.Say("For a part of a cluster: OLD and NEW have no slot in common" + advice)
 	}
-	both := inventory.DescribeGaps(slot.Ranges(r.common.slots))
+	both := backupfiles.DescribeGaps(slot.Ranges(r.common.slots))
 	return append(human.Say("For a part of a cluster: only the slots "+both+" are in both OLD and NEW, and are compared"+advice), r.headline()...)
 }
 

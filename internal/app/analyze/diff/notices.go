@@ -8,7 +8,7 @@ import (
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -74,10 +74,10 @@ func (r *Report) compareInputs(older, newer *Reading) {
 	before := older.Summary.Bins.BySlot(keyset.Keys, slot.DefaultCount)
 	after := newer.Summary.Bins.BySlot(keyset.Keys, slot.DefaultCount)
 	const otherNodes = "Only %s has keys in the slots %s. If the inputs are not of the same nodes, or slots have moved, that is no change."
-	if gaps := inventory.Gaps(before, after); len(gaps) > 0 && !older.Summary.IsStandalone() {
-		r.Notices.Addf(otherSlots, otherNodes, "NEW", inventory.DescribeGaps(gaps))
-	} else if gaps := inventory.Gaps(after, before); len(gaps) > 0 && !newer.Summary.IsStandalone() {
-		r.Notices.Addf(otherSlots, otherNodes, "OLD", inventory.DescribeGaps(gaps))
+	if gaps := backupfiles.Gaps(before, after); len(gaps) > 0 && !older.Summary.IsStandalone() {
+		r.Notices.Addf(otherSlots, otherNodes, "NEW", backupfiles.DescribeGaps(gaps))
+	} else if gaps := backupfiles.Gaps(after, before); len(gaps) > 0 && !newer.Summary.IsStandalone() {
+		r.Notices.Addf(otherSlots, otherNodes, "OLD", backupfiles.DescribeGaps(gaps))
 	}
 	if longest := max(r.Old.period.Seconds(), r.New.period.Seconds()); r.SecondsFrom == "inputs" && longest > looseShare*r.Seconds {
 		r.Notices.Addf(roughInterval, "The inputs of one keyspace were taken up to %s apart, so the time between the two is rough.", span(longest))

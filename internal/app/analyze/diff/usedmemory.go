@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"slotbench/internal/app/analyze/size"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/rdb"
 )
@@ -115,7 +115,7 @@ func (r *Report) mayBePacking(a, b *keyset.Summary, used usedChange) bool {
 
 // mayBeOfReplica reports whether a dump's server took part in replication. A dump does not tell its role.
 func mayBeOfReplica(dump *keyset.Summary) bool {
-	return slices.ContainsFunc(dump.Inputs, func(in keyset.Note) bool { return inventory.ReplicationID(&in.Dump) != "" })
+	return slices.ContainsFunc(dump.Inputs, func(in keyset.Note) bool { return backupfiles.ReplicationID(&in.Dump) != "" })
 }
 
 // fitsSizesOfDump reports whether the server's data takes no more memory than the dump's keys and the

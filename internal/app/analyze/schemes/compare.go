@@ -8,7 +8,7 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
@@ -54,7 +54,7 @@ func Compare(ctx context.Context, keys [][]byte, o *Options) (*Report, error) {
 	for _, key := range keys {
 		bySlot[slot.Of(key)]++
 	}
-	if o.MayBePart && inventory.Gaps(bySlot, nil) != nil {
+	if o.MayBePart && backupfiles.Gaps(bySlot, nil) != nil {
 		kinds = kinds[1:]
 		r.Notices.Addf(slotsLeftOut, "Hash slots are left out, since these keys are from only a part of the slots: give those of all primaries, and enough --keys.")
 	}

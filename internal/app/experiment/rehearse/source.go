@@ -17,8 +17,8 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/keys/footprint"
-	"slotbench/internal/keys/inventory"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/load/tap"
@@ -57,7 +57,7 @@ type Source struct {
 type source struct {
 	Source
 	url       string // of the running cluster, with its password; "": unknown
-	files     *inventory.Inventory
+	files     *backupfiles.Inventory
 	owners    *slot.Topology
 	summary   *keyset.Summary
 	templates []*template.Template
@@ -76,7 +76,7 @@ const namedKeys = 64
 func (e *Experiment) readSource(ctx context.Context, progress run.Progress) (_ *source, err error) {
 	s := &source{Source: Source{Inputs: lists.Map(e.Inputs, keyset.Redacted)}}
 	progress.Say("reading %s", strings.Join(s.Inputs, " "))
-	if s.files, err = inventory.Take(ctx, e.Inputs, inventory.Options{Traffic: true, Command: e.CommandLine.WithFiles, Stdin: os.Stdin, Watch: progress.Watch}); err != nil {
+	if s.files, err = backupfiles.Take(ctx, e.Inputs, backupfiles.Options{Traffic: true, Command: e.CommandLine.WithFiles, Stdin: os.Stdin, Watch: progress.Watch}); err != nil {
 		return nil, err
 	}
 	defer s.files.Close()

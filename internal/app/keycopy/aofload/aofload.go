@@ -16,7 +16,7 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/host"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/rdb"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -30,7 +30,7 @@ import (
 // several nodes, and after an interruption some commands would run twice. The
 // local server makes the result exact. It needs as much memory as the server
 // that wrote the file.
-func Start(ctx context.Context, save *inventory.Save, binary string, args ...string) (_ *nodes.Nodes, end func() error, err error) {
+func Start(ctx context.Context, save *backupfiles.Save, binary string, args ...string) (_ *nodes.Nodes, end func() error, err error) {
 	log := keycopy.NewFileLog(filepath.Base(save.Path()), save.Log())
 	command, err := loader(binary, save.Header().Product)
 	if err != nil {
@@ -64,7 +64,7 @@ func Start(ctx context.Context, save *inventory.Save, binary string, args ...str
 
 // AsDumps returns the paths of an inventory, with a temporary RDB file in place of each append-only
 // file. It loads one at a time, so that a cluster needs only the memory of its largest node.
-func AsDumps(ctx context.Context, files *inventory.Inventory, binary string) ([]string, error) {
+func AsDumps(ctx context.Context, files *backupfiles.Inventory, binary string) ([]string, error) {
 	paths := slices.Clone(files.Paths)
 	for _, save := range files.Saves {
 		if save.Log() == nil {

@@ -12,24 +12,24 @@ import (
 	"slotbench/internal/app/keycopy"
 	"slotbench/internal/app/keycopy/aofload"
 	"slotbench/internal/app/run/rundir"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/endpoint"
 )
 
 // inventory returns the files of the source. A copy writes, so it refuses what analyze only warns of.
-func (j *Job) inventory(ctx context.Context) (*inventory.Inventory, error) {
+func (j *Job) inventory(ctx context.Context) (*backupfiles.Inventory, error) {
 	s := j.Source
 	if !s.IsFile() {
-		return new(inventory.Inventory), nil
+		return new(backupfiles.Inventory), nil
 	}
-	files, err := inventory.Take(ctx, s.paths, inventory.Options{Plain: true, Command: j.CommandLine.WithFiles, Stdin: os.Stdin})
+	files, err := backupfiles.Take(ctx, s.paths, backupfiles.Options{Plain: true, Command: j.CommandLine.WithFiles, Stdin: os.Stdin})
 	if err != nil && ctx.Err() != nil {
 		return nil, err
 	} else if err != nil {
 		return nil, app.Usagef("source: %w", err)
 	}
-	lacksShard := files.Notices.Has(inventory.MissingKeys) && !files.IsOneDataFolder() && !slices.Contains(j.Options.Assume, keycopy.AssumePartial)
-	advice := func(purpose string, saves []*inventory.Save) string {
+	lacksShard := files.Notices.Has(backupfiles.MissingKeys) && !files.IsOneDataFolder() && !slices.Contains(j.Options.Assume, keycopy.AssumePartial)
+	advice := func(purpose string, saves []*backupfiles.Save) string {
 		command := files.Command(saves)
 		if command == "" {
 			return "Nothing was copied: store the files, and name each of those to copy"
@@ -48,7 +48,7 @@ func (j *Job) inventory(ctx context.Context) (*inventory.Inventory, error) {
 	}
 	doubts, named := files.Doubts(), files.AreShards() && files.AreNamed()
 	if named {
-		doubts = doubts.Of(inventory.Ambiguous) // mixed dates remain a warning
+		doubts = doubts.Of(backupfiles.Ambiguous) // mixed dates remain a warning
 	}
 	switch {
 	case len(s.paths) > 1 && len(files.Paths) > len(files.Saves):
@@ -60,7 +60,7 @@ func (j *Job) inventory(ctx context.Context) (*inventory.Inventory, error) {
 		err = app.Usagef("source %s has the files of several servers that are no cluster, such as %s and %s. %s",
 			s.name(), files.Name(files.Saves[0].Path()), files.Name(files.Saves[1].Path()), advice(purpose, taken))
 	case lacksShard:
-		err = app.Usagef("source %s lacks a shard. %s\n%s", s.name(), files.Notices.Of(inventory.MissingKeys)[0].Text, advice("the others", taken))
+		err = app.Usagef("source %s lacks a shard. %s\n%s", s.name(), files.Notices.Of(backupfiles.MissingKeys)[0].Text, advice("the others", taken))
 	case len(files.Saves) == 0 && !rundir.IsFile(s.paths[0]):
 		err = app.Usagef("source %s has no RDB file and no append-only file", s.name())
 	default:
@@ -71,7 +71,7 @@ func (j *Job) inventory(ctx context.Context) (*inventory.Inventory, error) {
 }
 
 // openBackup returns the source for some files, and a function that closes it.
-func (j *Job) openBackup(ctx context.Context, files *inventory.Inventory) (_ keycopy.Source, end func() error, err error) {
+func (j *Job) openBackup(ctx context.Context, files *backupfiles.Inventory) (_ keycopy.Source, end func() error, err error) {
 	if len(files.Saves) == 1 && files.Saves[0].Log() != nil {
 		server, end, err := aofload.Start(ctx, files.Saves[0], j.Binary)
 		return keycopy.Loaded(server, filepath.Base(files.Saves[0].Path())), end, err

@@ -14,7 +14,7 @@ import (
 	"slotbench/internal/app/keycopy"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/app/run/system"
-	"slotbench/internal/keys/inventory"
+	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/shell"
 	"slotbench/targets/nodes"
@@ -86,7 +86,7 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 }
 
 // openSource returns the source, and a function that closes it.
-func (j *Job) openSource(ctx context.Context, files *inventory.Inventory) (_ keycopy.Source, end func() error, err error) {
+func (j *Job) openSource(ctx context.Context, files *backupfiles.Inventory) (_ keycopy.Source, end func() error, err error) {
 	nothing := func() error { return nil }
 	switch s := j.Source; {
 	case s.snapshot != nil:
