@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
@@ -73,7 +73,7 @@ func (c *loadedCluster) skew(hot int) float64 {
 	c.get(hot)
 	var most, all uint64
 	for i, node := range c.Cluster {
-		for _, command := range effort.Between("", before[i], node.Text("INFO", "commandstats"), 0, nil).Commands {
+		for _, command := range commandtime.Between("", before[i], node.Text("INFO", "commandstats"), 0, nil).Commands {
 			if command.Name == "GET" {
 				most = max(most, command.Calls)
 				all += command.Calls

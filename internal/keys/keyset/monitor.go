@@ -13,7 +13,7 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/load/tap"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/impact"
@@ -60,11 +60,11 @@ func (s *Summary) readMonitor(ctx context.Context, url string, o *Options, worke
 	s.overlaps.Add(watched.Unwatched...)
 	s.Monitored = max(s.Monitored, slices.Min(append(lists.Map(slices.Concat(watched.Logs, watched.Replicas), (*tap.Log).Duration), o.Monitor)))
 	for _, l := range watched.Logs {
-		if n := effort.Between(l.Addr, l.Before, l.After, l.Interval, l.Own.Calls); n != nil {
+		if n := commandtime.Between(l.Addr, l.Before, l.After, l.Interval, l.Own.Calls); n != nil {
 			s.Efforts = append(s.Efforts, *n)
 		}
 	}
-	effort.Sort(s.Efforts)
+	commandtime.Sort(s.Efforts)
 	s.Clients = append(s.Clients, watched.clients...)
 	return err
 }

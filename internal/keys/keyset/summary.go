@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/threadload"
 	"slotbench/internal/redis/product"
@@ -85,7 +85,7 @@ type Summary struct {
 	missing     notice.List  // what it says about those without data
 
 	// Efforts holds what running servers did during Options.Monitor, the busiest first.
-	Efforts []effort.Node
+	Efforts []commandtime.Node
 	// Clients holds their connections and reads, each primary followed by its replicas.
 	Clients []ServerClients
 	// Threads holds the result of Options.ByThread.

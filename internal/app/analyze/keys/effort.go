@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/app/analyze/report"
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/text/human"
 )
 
@@ -15,7 +15,7 @@ const (
 )
 
 // effortSection shows on which commands the sorted nodes spent their time.
-func effortSection(nodes []effort.Node) human.Section {
+func effortSection(nodes []commandtime.Node) human.Section {
 	s := human.Section{Title: "The costliest commands of the primaries (INFO commandstats)"}
 	t := human.NewTable("node", "command", "calls", "of the time").Texts(1).Named("commands")
 	for _, n := range nodes[:min(len(nodes), maxEffortNodes)] {
@@ -32,8 +32,8 @@ func effortSection(nodes []effort.Node) human.Section {
 }
 
 // busiestNode names the first of the sorted nodes if it is far busier than the others.
-func busiestNode(nodes []effort.Node) []human.Line {
-	if !effort.StandsOut(nodes) {
+func busiestNode(nodes []commandtime.Node) []human.Line {
+	if !commandtime.StandsOut(nodes) {
 		return nil
 	}
 	n := &nodes[0]

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/keys/keyset"
 )
 
 func TestANodeThatIsHotByTime(t *testing.T) {
 	r := Report{focus: keyset.Ops, monitor: time.Second, Attribution: []attributionReport{{By: "ops", beyondChance: true}}}
-	r.Efforts = []effort.Node{
-		{Addr: "b:2", Seconds: 1, Commands: []effort.Command{{Name: "CLUSTER SLOTS", Calls: 900, Micros: 800_000}}},
+	r.Efforts = []commandtime.Node{
+		{Addr: "b:2", Seconds: 1, Commands: []commandtime.Command{{Name: "CLUSTER SLOTS", Calls: 900, Micros: 800_000}}},
 		{Addr: "a:1", Seconds: 1},
 	}
 	const want = "b:2 is the busiest node: it spent at least 80.0 % of the time in commands, most in CLUSTER SLOTS."

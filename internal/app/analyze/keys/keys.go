@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/app/analyze/patterns"
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/sketch"
@@ -67,7 +67,7 @@ type Report struct {
 	TagTotal tagTotalReport `json:"tag_total"`
 
 	Attribution []attributionReport `json:"attribution,omitempty"`      // by measure
-	Efforts     []effort.Node       `json:"commands_by_node,omitempty"` // during --monitor, the busiest node first
+	Efforts     []commandtime.Node  `json:"commands_by_node,omitempty"` // during --monitor, the busiest node first
 	Clients     []clientsReport     `json:"clients_by_node,omitempty"`  // during --monitor, each primary followed by its replicas
 
 	Prefixes *patterns.Report `json:"prefixes,omitempty"` // the kinds of keys

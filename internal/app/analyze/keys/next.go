@@ -6,7 +6,7 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
@@ -48,7 +48,7 @@ func (r *Report) firstStep(input string) (command, purpose string) {
 	}
 	if a := r.attributionBy(r.focus); a != nil && a.isNotable() && !r.supposed && r.covered == nil {
 		switch {
-		case r.focus == keyset.Ops && effort.StandsOut(r.Efforts) && a.MaxOverMean < evenOps: // its commands cost more
+		case r.focus == keyset.Ops && commandtime.StandsOut(r.Efforts) && a.MaxOverMean < evenOps: // its commands cost more
 		case r.focus == keyset.Ops && !a.beyondChance && a.kind == "": // moving slots would only follow the noise of this log
 		case r.focus == keyset.Ops && r.monitor > 0:
 			return "analyze balance " + input + " --by ops", "which slots to migrate for balance"

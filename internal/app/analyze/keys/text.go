@@ -9,7 +9,7 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
@@ -22,7 +22,7 @@ func (r *Report) Document() *human.Document {
 	doc := &human.Document{Title: "Keyspace by key pattern, slot and node"}
 	add := func(sections ...human.Section) { doc.Sections = append(doc.Sections, sections...) }
 	memory, surprising := r.memorySection()
-	commands, hot := effortSection(r.Efforts), effort.StandsOut(r.Efforts)
+	commands, hot := effortSection(r.Efforts), commandtime.StandsOut(r.Efforts)
 	if r.Keys == 0 && r.Ops == 0 {
 		lead := slices.Concat(busiestNode(r.Efforts), human.Say(r.describeNone()), r.usedMemory())
 		add(human.Section{Lead: lead}, r.PatternSummary(r.Patterns), memory, commands, r.clientsSection())
@@ -280,7 +280,7 @@ func (r *Report) balanceSection() human.Section {
 	if r.covered != nil {
 		s.Title += ", among the covered ones"
 	}
-	if several || effort.StandsOut(r.Efforts) { // the bars show neither
+	if several || commandtime.StandsOut(r.Efforts) { // the bars show neither
 		s.Role = human.Body
 	}
 	t := human.NewTable("nodes", "by", "fullest node", "slot skew", "by chance", "because of").Numbers(0).Texts(1, 5).Named("skew")
@@ -310,9 +310,9 @@ func (r *Report) balanceSection() human.Section {
 				human.Value("skew_ratio", n.MaxOverMean, human.Ratio), chanceCell(n.BandLow, n.BandHigh), cause)
 		}
 	}
-	if effort.StandsOut(r.Efforts) {
+	if commandtime.StandsOut(r.Efforts) {
 		n := &r.Efforts[0]
-		mean := lists.SumOf(r.Efforts, func(n effort.Node) float64 { return n.Busy() }) / float64(len(r.Efforts))
+		mean := lists.SumOf(r.Efforts, func(n commandtime.Node) float64 { return n.Busy() }) / float64(len(r.Efforts))
 		t.Put(count(len(r.Efforts)), human.Text("metric", "time"), human.Text("node", n.Addr), human.Value("skew_ratio", n.Busy()/mean, human.Ratio),
 			human.Shown(human.None), human.Text("cause", report.Printable(n.Commands[0].Name)))
 	}
@@ -322,7 +322,7 @@ func (r *Report) balanceSection() human.Section {
 
 // leadHasEveryCause reports whether the cause in the report's first line is that of all measures.
 func (r *Report) leadHasEveryCause() bool {
-	if len(r.ByNodes) > 0 || r.covered != nil || effort.StandsOut(r.Efforts) {
+	if len(r.ByNodes) > 0 || r.covered != nil || commandtime.StandsOut(r.Efforts) {
 		return false
 	}
 	own, causes := r.ownSize(), map[string]bool{}

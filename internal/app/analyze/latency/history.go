@@ -7,7 +7,7 @@ import (
 
 	"slotbench/internal/base/known"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/effort"
+	"slotbench/internal/keys/commandtime"
 	"slotbench/internal/redis/inspect"
 )
 
@@ -34,16 +34,16 @@ type SlowCommand struct {
 // Counters holds what a node has counted since it started, or since CONFIG RESETSTAT. A
 // number is null if the node does not report it.
 type Counters struct {
-	Node           string           `json:"node"`
-	UptimeSeconds  *int64           `json:"uptime_seconds"`
-	Forks          *int64           `json:"forks"`
-	LatestForkUS   *int64           `json:"latest_fork_us"`
-	DelayedFsyncs  *int64           `json:"delayed_fsyncs"` // null without an append-only file
-	FullSyncs      *int64           `json:"full_syncs"`
-	EvictedKeys    *int64           `json:"evicted_keys"`
-	ExpiredKeys    *int64           `json:"expired_keys"`
-	LatencyEvents  []LatencyEvent   `json:"latency_events"`
-	CostlyCommands []effort.Command `json:"costly_commands"` // the most time first
+	Node           string                `json:"node"`
+	UptimeSeconds  *int64                `json:"uptime_seconds"`
+	Forks          *int64                `json:"forks"`
+	LatestForkUS   *int64                `json:"latest_fork_us"`
+	DelayedFsyncs  *int64                `json:"delayed_fsyncs"` // null without an append-only file
+	FullSyncs      *int64                `json:"full_syncs"`
+	EvictedKeys    *int64                `json:"evicted_keys"`
+	ExpiredKeys    *int64                `json:"expired_keys"`
+	LatencyEvents  []LatencyEvent        `json:"latency_events"`
+	CostlyCommands []commandtime.Command `json:"costly_commands"` // the most time first
 }
 
 // LatencyEvent is one kind of spike that a node's latency monitor has recorded.
@@ -65,7 +65,7 @@ func (h *History) add(node string, first inspect.Activity, uptime *int64, keyNam
 		return
 	}
 	number := func(field string) *int64 { return orNull(first.Info.Number(field)) }
-	costly := effort.Totals(first.Info)
+	costly := commandtime.Totals(first.Info)
 	c := Counters{
 		Node:           node,
 		UptimeSeconds:  uptime,
@@ -76,7 +76,7 @@ func (h *History) add(node string, first inspect.Activity, uptime *int64, keyNam
 		EvictedKeys:    number("evicted_keys"),
 		ExpiredKeys:    number("expired_keys"),
 		LatencyEvents:  []LatencyEvent{},
-		CostlyCommands: append([]effort.Command{}, costly[:min(len(costly), maxCostly)]...),
+		CostlyCommands: append([]commandtime.Command{}, costly[:min(len(costly), maxCostly)]...),
 	}
 	for _, e := range first.Events {
 		c.LatencyEvents = append(c.LatencyEvents, LatencyEvent{e.Name, e.Millis, e.LongestMillis, age(e.Second, first.ServerTime)})

@@ -1,9 +1,9 @@
-// Package effort works out on which commands a running server spent its time
+// Package commandtime works out on which commands a running server spent its time
 // between two replies to INFO. It asks no server.
 //
 // Counting operations by key cannot show this: CLUSTER SLOTS and PUBLISH have no
 // key, and one HGETALL may cost as much as a thousand GETs.
-package effort
+package commandtime
 
 import (
 	"cmp"
