@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/events/plan"
-	"slotbench/internal/app/engine/guard"
 	"slotbench/internal/app/engine/locks"
 	"slotbench/internal/app/engine/machine"
+	"slotbench/internal/app/engine/processwatch"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/base/background"
@@ -59,7 +59,7 @@ func Open(ctx context.Context, plan Plan, fill bool) (*Session, error) {
 	}
 	s := &Session{e: e, stop: stopWatching, gone: make(chan error, 1)}
 	e.shape.drain = min(e.shape.drain, trialDrain)
-	s.done = guard.New(e.target.Before, nil).Watch(func(err error) { s.gone <- err })
+	s.done = processwatch.New(e.target.Before, nil).Watch(func(err error) { s.gone <- err })
 	if !fill {
 		return s, nil
 	}

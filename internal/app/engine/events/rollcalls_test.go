@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/app/engine/guard"
+	"slotbench/internal/app/engine/processwatch"
 
 	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/app/engine/events/watch"
@@ -88,7 +88,7 @@ func TestPatienceEndsBeforeTheGuardDoes(t *testing.T) {
 		r.nodes.ReviseOutages(func([]*watch.Outage) []*watch.Outage {
 			return []*watch.Outage{{Period: watch.Period{ProcessEnded: true}}}
 		})
-		if local := r.patience(); local+timeline.DefaultCalm >= guard.AwayLimit || remote < guard.AwayLimit {
+		if local := r.patience(); local+timeline.DefaultCalm >= processwatch.AwayLimit || remote < processwatch.AwayLimit {
 			t.Errorf("node timeout %q: %s for a process that has ended, and %s for a silent server", nodeTimeout, local, remote)
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"slotbench/internal/app/engine/guard"
 	"slotbench/internal/app/engine/observed"
 	"slotbench/internal/app/engine/outage"
+	"slotbench/internal/app/engine/processwatch"
 	"slotbench/results"
 )
 
@@ -46,4 +46,4 @@ func (n *Nodes) ServedByOthers(ctx context.Context, node int) bool {
 	return n.servedByOthers(ctx, node)
 }
 
-func (n *Nodes) AbsenceHooks(ctx context.Context) *guard.Hooks { return n.absenceHooks(ctx) }
+func (n *Nodes) AbsenceHooks(ctx context.Context) *processwatch.Hooks { return n.absenceHooks(ctx) }

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/app/engine/guard"
 	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/processwatch"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -22,7 +22,7 @@ type Nodes struct {
 	Target  targetstate.Target
 	moving  [][]slot.Slot // see NewNodes
 	planned []slot.Slot   // the same slots, in ascending order
-	guard   *guard.Guard
+	guard   *processwatch.Guard
 	Slots   *SlotMap
 
 	disturbed   atomic.Bool
@@ -49,11 +49,11 @@ func NewNodes(target targetstate.Target, moving [][]slot.Slot) *Nodes {
 func (n *Nodes) Guard(ctx context.Context, runsPrograms bool, gone func(error)) (stop func()) {
 	switch {
 	case n.Target.Cluster.Access().Primary != nil:
-		n.guard = guard.New(nil, nil) // the run does not stop if a process ends, since Sentinels may replace the server
+		n.guard = processwatch.New(nil, nil) // the run does not stop if a process ends, since Sentinels may replace the server
 	case n.Target.Attached(), n.Target.About.Can.Failover, runsPrograms:
-		n.guard = guard.New(n.Target.Before, n.absenceHooks(ctx))
+		n.guard = processwatch.New(n.Target.Before, n.absenceHooks(ctx))
 	default:
-		n.guard = guard.New(n.Target.Before, nil)
+		n.guard = processwatch.New(n.Target.Before, nil)
 	}
 	return n.guard.Watch(gone)
 }
@@ -97,8 +97,8 @@ const AskAwayLimit = 2 * time.Second
 
 // absenceHooks returns the callbacks that handle a node of an attached target
 // exiting or coming back. With them, the run can continue while a node is down.
-func (n *Nodes) absenceHooks(ctx context.Context) *guard.Hooks {
-	return &guard.Hooks{
+func (n *Nodes) absenceHooks(ctx context.Context) *processwatch.Hooks {
+	return &processwatch.Hooks{
 		Ask: func(node int) targets.NodeStats {
 			asking, cancel := context.WithTimeout(ctx, AskAwayLimit)
 			defer cancel()

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/engine/guard"
+	"slotbench/internal/app/engine/processwatch"
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/lists"
 	"slotbench/results"
@@ -45,7 +45,7 @@ func (n *Nodes) nodeAway(node int, at time.Time, processEnded bool) {
 				outage.Window = raised.window
 				outage.OpenAt = min(outage.OpenAt, raised.sent)
 			} else {
-				outage.Window = w.recorder.OpenWindow(outage.OpenAt, int64(guard.Every+ErrorLead))
+				outage.Window = w.recorder.OpenWindow(outage.OpenAt, int64(processwatch.Every+ErrorLead))
 			}
 			outage.FailsFrom = max(notBefore, outage.OpenAt-int64(noticeLimit))
 			w.expected.Add(1)

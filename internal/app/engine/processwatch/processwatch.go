@@ -1,6 +1,6 @@
-// Package guard notices when the process of a node on this machine ends during a
+// Package processwatch notices when the process of a node on this machine ends during a
 // run, and when it comes back.
-package guard
+package processwatch
 
 import (
 	"fmt"

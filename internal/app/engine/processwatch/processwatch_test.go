@@ -1,4 +1,4 @@
-package guard
+package processwatch
 
 import (
 	"os/exec"
