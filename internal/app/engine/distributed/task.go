@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/consistency"
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/app/engine/sinks"
@@ -82,7 +82,7 @@ func (t *task) add(sink request.Sink, shift int64) {
 	case *sinks.Clock:
 		t.clock = s
 	case *consistency.Splits: // agents do not support partitions, so there is nothing to count
-	case *observed.Watch: // it sees the slot map, but not the requests of agents
+	case *foreignmoves.Watch: // it sees the slot map, but not the requests of agents
 	case *sinks.Digest:
 		t.digest, t.order.Digest = s, true
 	case *consistency.Ledger:

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/events/plan"
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/base/await"
 )
 
@@ -31,7 +31,7 @@ func (r *Runner) releaseSlots(ctx context.Context) {
 			going = append(going, s)
 			continue
 		}
-		_ = await.Pause(ctx, time.Until(s.Ended.Add(observed.SeenWithin)))
+		_ = await.Pause(ctx, time.Until(s.Ended.Add(foreignmoves.SeenWithin)))
 		r.Others.Release(plan.SlotsOf(s.Moves))
 	}
 	for _, s := range going { // they may share slots with the others

@@ -6,8 +6,8 @@ import (
 
 	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/app/engine/events/watch"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/app/engine/metrics"
-	"slotbench/internal/app/engine/observed"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
@@ -36,7 +36,7 @@ func measured(r *Runner) *metrics.Measurement {
 
 func TestAFailoverWatchesNoSlotThatOthersHaveMoved(t *testing.T) {
 	r, s := runnerOf(&plan.Step{Event: timeline.Event{Kind: timeline.Failover}})
-	r.Others = new(observed.Watch)
+	r.Others = new(foreignmoves.Watch)
 	s.Telling = r.nodes.Slots.Owned(0)
 	r.nodes.NotePass(time.Now(), nil, []targets.Moved{{Move: targets.Move{Slot: 0, To: 1}, Started: time.Now()}}, false)
 	if !r.retell(s) || s.Telling[0] != 1 {

@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/app/engine/events/watch"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/app/engine/metrics"
-	"slotbench/internal/app/engine/observed"
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/app/engine/pauses"
 	"slotbench/internal/app/engine/targetstate"
@@ -38,10 +38,10 @@ type Facts struct {
 	Addrs       []string  // of all nodes, also of those that have joined
 	Origin      time.Time // of the load driver's clock; zero: no request has ended
 
-	Clients []outage.Part    // the availability of the slots as clients saw it; nil: not recorded
-	Parts   *outage.Division // those of Clients at the end
-	Others  *observed.Watch  // has ended, and holds the migrations of others; nil: not watched
-	Levels  LevelSource      // nil: no readings were taken
+	Clients []outage.Part       // the availability of the slots as clients saw it; nil: not recorded
+	Parts   *outage.Division    // those of Clients at the end
+	Others  *foreignmoves.Watch // has ended, and holds the migrations of others; nil: not watched
+	Levels  LevelSource         // nil: no readings were taken
 
 	LastCall watch.RollCall // after the load, if a program has run
 	Timeout  time.Duration  // the longest wait of the load for a reply; 0: unknown

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/diagnosis"
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
@@ -63,7 +63,7 @@ func lastEndOr(pass []targets.Moved, otherwise time.Time) time.Time {
 }
 
 // nodesOfObserved returns the nodes of a migration by others, or nil if no slot has moved.
-func (f *filler) nodesOfObserved(m *observed.Migration) []results.MigrationNode {
+func (f *filler) nodesOfObserved(m *foreignmoves.Migration) []results.MigrationNode {
 	e := m.Extent()
 	if e.Before == nil {
 		return nil

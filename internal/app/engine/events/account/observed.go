@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
@@ -46,9 +46,9 @@ func (f *filler) fillObserved(unexplained []effect) {
 		f.out.Outside = nil
 		f.out.Throughputs = nil
 		if !slices.ContainsFunc(f.out.Migrations, func(m results.Migration) bool { return m.Observed == nil }) {
-			f.out.Outside = new(observed.Outside(all))
+			f.out.Outside = new(foreignmoves.Outside(all))
 			// The watch does not see the requests of agents.
-			if t := observed.Throughputs(all); t.Outside.Requests+t.During.Requests > 0 {
+			if t := foreignmoves.Throughputs(all); t.Outside.Requests+t.During.Requests > 0 {
 				f.out.Throughputs = t
 			}
 		}

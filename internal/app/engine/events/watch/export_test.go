@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/app/engine/processwatch"
 	"slotbench/results"
@@ -26,7 +26,7 @@ func (w *Watch) AlarmWindow() int { return w.alarm.Load().window }
 
 func (w *Watch) NodeReplaced(node int, after time.Time) { w.nodeReplaced(node, after) }
 
-func (w *Watch) NoteChange(ctx context.Context, c observed.Change) { w.noteChange(ctx, c) }
+func (w *Watch) NoteChange(ctx context.Context, c foreignmoves.Change) { w.noteChange(ctx, c) }
 
 func (w *Watch) NoteSwitches(ctx context.Context, since time.Time) time.Time {
 	return w.noteSwitches(ctx, since)

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/app/engine/processwatch"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/redis/slot"
@@ -27,9 +27,9 @@ type Nodes struct {
 
 	disturbed   atomic.Bool
 	programRan  atomic.Bool
-	unforeseen  atomic.Bool                    // a program has run, or others have moved slots
-	interrupted sync.Map                       // see wasInterrupted
-	others      atomic.Pointer[observed.Watch] // that of the latest measurement
+	unforeseen  atomic.Bool                        // a program has run, or others have moved slots
+	interrupted sync.Map                           // see wasInterrupted
+	others      atomic.Pointer[foreignmoves.Watch] // that of the latest measurement
 
 	mu      sync.Mutex
 	down    map[int]bool // an entry for each node that has been down; true until the node returns

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -68,7 +68,7 @@ func (n *Nodes) NotePass(began time.Time, moves []targets.Move, moved []targets.
 }
 
 // noteChange records a change that the slot map of an existing cluster has shown.
-func (w *Watch) noteChange(ctx context.Context, c observed.Change) {
+func (w *Watch) noteChange(ctx context.Context, c foreignmoves.Change) {
 	from := w.nodes.numberOf(ctx, c.From.ID, c.From.Addr())
 	if c.Failover {
 		w.noteFailover(ctx, from, c.To.Addr(), c.After)

@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/events/account"
 	"slotbench/internal/app/engine/events/watch"
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
@@ -30,7 +30,7 @@ func observing(t *testing.T) (r *watched, rec *results.Record, change func(from,
 	r.AddWitness()
 	at := rec.Measured.Add(time.Second)
 	return r, rec, func(from, to int, slots ...slot.Slot) {
-		c := observed.Change{From: later.Nodes[from], To: later.Nodes[to], Slots: slots, Failover: slots == nil, After: at, Before: at}
+		c := foreignmoves.Change{From: later.Nodes[from], To: later.Nodes[to], Slots: slots, Failover: slots == nil, After: at, Before: at}
 		r.NoteChange(t.Context(), c)
 	}
 }

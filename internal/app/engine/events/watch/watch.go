@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/app/engine/observed"
+	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/app/engine/outage"
 	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/targetstate"
@@ -41,10 +41,10 @@ type Options struct {
 
 // Watch watches the target during one measurement.
 type Watch struct {
-	Clock    *sinks.Clock    // converts times to those of the load's driver
-	Witness  *outage.Witness // records which requests succeed and fail; nil: outages are not detected by requests
-	Others   *observed.Watch // finds the migrations of others; nil: not watched
-	LoadOver chan struct{}   // is closed by EndLoad
+	Clock    *sinks.Clock        // converts times to those of the load's driver
+	Witness  *outage.Witness     // records which requests succeed and fail; nil: outages are not detected by requests
+	Others   *foreignmoves.Watch // finds the migrations of others; nil: not watched
+	LoadOver chan struct{}       // is closed by EndLoad
 
 	target    targetstate.Target
 	nodes     *Nodes
@@ -66,7 +66,7 @@ func New(nodes *Nodes, o Options) *Watch {
 		w.Witness = outage.NewWitness(w.target.Topology, o.Workers, w.requestsFail, nodes.moving...)
 	}
 	if o.Observe {
-		w.Others = observed.NewWatch(w.target, o.Workers)
+		w.Others = foreignmoves.NewWatch(w.target, o.Workers)
 		nodes.others.Store(w.Others)
 	}
 	return w
@@ -80,7 +80,7 @@ func (w *Watch) Begin(ctx context.Context, joined func(addr string)) {
 		w.watching.Go(func() { w.watchClients(ctx) })
 	}
 	if w.Others != nil {
-		w.Others.Changed = func(c observed.Change) { w.noteChange(ctx, c) }
+		w.Others.Changed = func(c foreignmoves.Change) { w.noteChange(ctx, c) }
 		w.Others.Joined = joined
 		w.watching.Go(func() { w.Others.Run(ctx, w.LoadOver) })
 	}

@@ -1,4 +1,4 @@
-package observed
+package foreignmoves
 
 import (
 	"slotbench/internal/redis/clusternodes"

@@ -1,4 +1,4 @@
-// Package observed finds the slot migrations that somebody else makes during a run, and
+// Package foreignmoves finds the slot migrations that somebody else makes during a run, and
 // measures what they cost its requests. It needs only the slot map and the redirects, so it
 // works on managed services, and it changes nothing.
 //
@@ -12,7 +12,7 @@
 //	readings  |     |     |  |  |  |  |  |  |     |
 //	signs                 x  x     x
 //	          before└──────during─────┘after
-package observed
+package foreignmoves
 
 import (
 	"context"
