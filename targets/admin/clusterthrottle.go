@@ -10,7 +10,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/known"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -38,9 +38,9 @@ type BalanceLimits struct {
 // Room returns the number of bytes that may still move to a node.
 func (l BalanceLimits) Room(n targets.NodeStats) known.Value[float64] {
 	if l.AnyRoom {
-		return known.Is(room.Of(n).AtMost(l.Free))
+		return known.Is(memoryfit.Of(n).AtMost(l.Free))
 	}
-	return room.Of(n).Safe(l.Free)
+	return memoryfit.Of(n).Safe(l.Free)
 }
 
 // Durations of measurements and pauses.

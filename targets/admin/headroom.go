@@ -9,13 +9,13 @@ import (
 	"sync"
 
 	"slotbench/internal/base/await"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
 
 // WatchRoom polls the nodes' statistics until the caller calls stop, and passes
-// them to the crowding callback, such as room.Crowding. When the callback returns a
+// them to the crowding callback, such as memoryfit.Crowding. When the callback returns a
 // reason, WatchRoom calls full once and stops. The statistics in before date
 // from when writing began. If no node can have a memory limit that shows,
 // WatchRoom does nothing.
@@ -29,7 +29,7 @@ func WatchRoom(ctx context.Context, before []targets.NodeStats, stats func(conte
 	watching.Go(func() {
 		first := slices.Clone(before)
 		last := make([]targets.NodeStats, len(before)) // before may be too old to show the speed of growth
-		for ; ctx.Err() == nil; _ = await.Pause(ctx, room.ReadEvery) {
+		for ; ctx.Err() == nil; _ = await.Pause(ctx, memoryfit.ReadEvery) {
 			now, err := stats(ctx) // other checks report nodes that do not answer
 			if nodes.IsErrorReply(err) && strings.Contains(err.Error(), "NOPERM") {
 				full(fmt.Errorf("the memory cannot be watched any more, so the writing stopped: %w", err))

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/targets"
 )
 
@@ -55,7 +55,7 @@ func TestWatchRoom(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			got := ""
 			read := func(context.Context) (stats, error) { return test.now, nil }
-			stop := WatchRoom(t.Context(), test.before, read, room.Crowding, func(err error) { got = err.Error() })
+			stop := WatchRoom(t.Context(), test.before, read, memoryfit.Crowding, func(err error) { got = err.Error() })
 			time.Sleep(time.Second)
 			stop()
 			if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {

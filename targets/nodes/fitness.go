@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/fanout"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -37,9 +37,9 @@ func (n *Nodes) CheckDestinations(ctx context.Context, moves []targets.Move) err
 
 // checkDisks returns an error if a key-by-key move would fail on a disk. MIGRATE is a
 // write at its source too. Small slots move faster than INFO is read, so a node is asked
-// at most once in room.ReadEvery.
+// at most once in memoryfit.ReadEvery.
 func (m *mover) checkDisks(ctx context.Context, move targets.Move) error {
-	due := slices.DeleteFunc([]int{move.To, move.From}, func(i int) bool { return time.Since(m.diskChecked[i]) < room.ReadEvery })
+	due := slices.DeleteFunc([]int{move.To, move.From}, func(i int) bool { return time.Since(m.diskChecked[i]) < memoryfit.ReadEvery })
 	err := fanout.Each(ctx, due, fanout.NoTimeout, func(ctx context.Context, _, i int) error { return m.all.CheckPersistence(ctx, i) })
 	if err != nil {
 		return fanout.First(err)

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
@@ -42,7 +42,7 @@ func (g growth) factor() float64 {
 
 // checkRoom returns errNoRoom if a node cannot take keys of the given size.
 func checkRoom(n targets.NodeStats, bytes int64, g growth) error {
-	r := room.Of(n)
+	r := memoryfit.Of(n)
 	need := float64(bytes) * g.factor()
 	if !r.NeedsBudget() || need <= r.Spendable() {
 		return nil

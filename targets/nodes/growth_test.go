@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/targets"
 )
 
@@ -34,8 +34,8 @@ func TestCheckRoom(t *testing.T) {
 
 func TestSurelyFitting(t *testing.T) {
 	for left, want := range map[float64]int{-1: 1, 0: 1, 200 * worstGrowth: 2, 1000 * worstGrowth: 3, 1 << 30: 4} {
-		in := intake{now: targets.NodeStats{LimitBytes: 1 << 40}, budget: room.Budget{Growth: worstGrowth}}
-		in.budget.Renew(room.Of(in.now), room.Of(in.now).Spendable()-left)
+		in := intake{now: targets.NodeStats{LimitBytes: 1 << 40}, budget: memoryfit.Budget{Growth: worstGrowth}}
+		in.budget.Renew(memoryfit.Of(in.now), memoryfit.Of(in.now).Spendable()-left)
 		if got := in.fitting([]int64{100, 100, 100, 0}); got != want {
 			t.Errorf("room %v: got %d keys, want %d", left, got, want)
 		}

@@ -10,7 +10,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -38,7 +38,7 @@ type intake struct {
 
 	now      targets.NodeStats // at the last look
 	looked   time.Time
-	budget   room.Budget
+	budget   memoryfit.Budget
 	evicted  int64 // since the first look
 	from     int   // the node that sends
 	expected int64 // bytes that the current slots still have at their source
@@ -52,7 +52,7 @@ type intakes map[int]*intake
 // of returns the intake for a move.
 func (all intakes) of(ctx context.Context, n *Nodes, move targets.Move, how targets.Migration) (*intake, error) {
 	if all[move.To] == nil {
-		in := &intake{all: n, node: move.To, exempt: how.MayEvict, budget: room.Budget{Growth: worstGrowth}}
+		in := &intake{all: n, node: move.To, exempt: how.MayEvict, budget: memoryfit.Budget{Growth: worstGrowth}}
 		if err := in.begin(ctx); err != nil {
 			return nil, err
 		}
@@ -65,7 +65,7 @@ func (all intakes) of(ctx context.Context, n *Nodes, move targets.Move, how targ
 // evictions returns an error that wraps ErrEvicted if a destination has evicted keys.
 func (all intakes) evictions(ctx context.Context) (err error) {
 	for _, in := range all {
-		if room.Of(in.now).CanEvict() {
+		if memoryfit.Of(in.now).CanEvict() {
 			_ = in.look(context.WithoutCancel(ctx)) // the last answer counts for a node that has fallen silent
 		}
 		err = errors.Join(err, in.evictions())
@@ -85,13 +85,13 @@ func (in *intake) begin(ctx context.Context) error {
 	if err := in.look(ctx); err != nil {
 		return err
 	}
-	r := room.Of(in.now)
+	r := memoryfit.Of(in.now)
 	left, unknown := r.Left(1 - cacheFullness).Get()
 	if !r.CanEvict() || in.now.Evicted <= 0 || (unknown == nil && left > float64(in.now.UncountedBytes)) {
 		return nil
 	}
 	for end := time.Now().Add(cacheWatch); in.evicted == 0 && time.Now().Before(end); {
-		if err := errors.Join(await.Pause(ctx, room.ReadEvery), in.look(ctx)); err != nil {
+		if err := errors.Join(await.Pause(ctx, memoryfit.ReadEvery), in.look(ctx)); err != nil {
 			return err
 		}
 	}
@@ -112,7 +112,7 @@ func (in *intake) look(ctx context.Context) error {
 		in.evicted += max(0, now.Evicted-in.now.Evicted)
 	}
 	in.now = now
-	in.budget.Renew(room.Of(now), 0)
+	in.budget.Renew(memoryfit.Of(now), 0)
 	in.looked = time.Now()
 	in.sending = 0
 	in.unseen = 0
@@ -130,7 +130,7 @@ func (in *intake) refresh(ctx context.Context) error {
 // lookMeanwhile looks at a distant node while a batch is under way, if the next batch would
 // otherwise wait a round trip for that. The caller must not use in until it has called wait.
 func (in *intake) lookMeanwhile(ctx context.Context, distance time.Duration) (wait func()) {
-	if !IsDistant(distance) || in.tight() || time.Since(in.looked) < room.ReadEvery-2*distance {
+	if !IsDistant(distance) || in.tight() || time.Since(in.looked) < memoryfit.ReadEvery-2*distance {
 		return func() {}
 	}
 	var looking sync.WaitGroup
@@ -147,11 +147,11 @@ func (in *intake) lookMeanwhile(ctx context.Context, distance time.Duration) (wa
 // isAmple reports whether the last look is recent, and leaves ampleBytes even if all that
 // was sent since has grown by worstGrowth.
 func (in *intake) isAmple() bool {
-	return time.Since(in.looked) < room.ReadEvery && (!in.limited() || in.budget.Fitting([]int64{ampleBytes / worstGrowth}) == 1)
+	return time.Since(in.looked) < memoryfit.ReadEvery && (!in.limited() || in.budget.Fitting([]int64{ampleBytes / worstGrowth}) == 1)
 }
 
 // limited reports whether the node's room limits the move.
-func (in *intake) limited() bool { return !in.exempt && room.Of(in.now).NeedsBudget() }
+func (in *intake) limited() bool { return !in.exempt && memoryfit.Of(in.now).NeedsBudget() }
 
 // tight reports whether the current slots might not fit.
 func (in *intake) tight() bool { return in.limited() && !in.roomy }
@@ -159,7 +159,7 @@ func (in *intake) tight() bool { return in.limited() && !in.roomy }
 // surelyTakes reports whether the last look leaves ampleBytes if each of some lanes sends as
 // much as this one has since, and bytes more, and all of it grows by worstGrowth.
 func (in *intake) surelyTakes(bytes int64, lanes int) bool {
-	return !in.limited() || float64(in.unseen+bytes)*worstGrowth*float64(max(1, lanes))+ampleBytes <= room.Of(in.now).Spendable()
+	return !in.limited() || float64(in.unseen+bytes)*worstGrowth*float64(max(1, lanes))+ampleBytes <= memoryfit.Of(in.now).Spendable()
 }
 
 // growth returns what all moves between the two nodes have measured.

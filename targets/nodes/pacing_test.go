@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -125,8 +125,8 @@ func TestRoomIsAmpleOnlyFarFromTheLimit(t *testing.T) {
 		limit, sent int64
 		want        bool
 	}{{100 << 20, 0, true}, {100 << 20, 1 << 20, false}, {60 << 20, 0, false}} {
-		in := intake{all: &Nodes{}, now: targets.NodeStats{LimitBytes: c.limit}, looked: time.Now().Add(time.Hour), budget: room.Budget{Growth: worstGrowth}}
-		in.budget.Renew(room.Of(in.now), 0)
+		in := intake{all: &Nodes{}, now: targets.NodeStats{LimitBytes: c.limit}, looked: time.Now().Add(time.Hour), budget: memoryfit.Budget{Growth: worstGrowth}}
+		in.budget.Renew(memoryfit.Of(in.now), 0)
 		if err := in.admit(c.sent); err != nil || in.isAmple() != c.want {
 			t.Errorf("%+v: got %t, %v", c, in.isAmple(), err)
 		}

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"slotbench/internal/base/host"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/targets"
 )
 
@@ -76,6 +76,6 @@ func (n *Nodes) InfoStats(ctx context.Context, i int) (targets.NodeStats, error)
 func addProcess(stats *targets.NodeStats, pid int, info Info, replicas []int) {
 	stats.PID = pid
 	if !info.Traits().OnDisk {
-		room.ReadOS(host.Local(), stats.PID, stats, replicas...)
+		memoryfit.ReadOS(host.Local(), stats.PID, stats, replicas...)
 	}
 }

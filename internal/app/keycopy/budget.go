@@ -8,7 +8,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/keysize"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
@@ -21,7 +21,7 @@ const worstGrowth = 128
 // memoryBudget is the budget of one node, which its writers use in turn.
 type memoryBudget struct {
 	mu sync.Mutex // held during a write, so that a reading misses none
-	room.Budget
+	memoryfit.Budget
 	renewed time.Time
 }
 
@@ -30,8 +30,8 @@ type memoryBudget struct {
 func newBudgets(stats []targets.NodeStats, shared bool) map[int]*memoryBudget {
 	all := map[int]*memoryBudget{}
 	for i, node := range stats {
-		if r := room.Of(node); r.Tight() || (shared && r.NeedsBudget()) {
-			all[i] = &memoryBudget{Budget: room.Budget{Growth: worstGrowth}}
+		if r := memoryfit.Of(node); r.Tight() || (shared && r.NeedsBudget()) {
+			all[i] = &memoryBudget{Budget: memoryfit.Budget{Growth: worstGrowth}}
 		}
 	}
 	return all
@@ -46,15 +46,15 @@ func (w *writer) writeWithinBudget(ctx context.Context, node int, budget *memory
 	})
 	for items := b.items; len(items) > 0; {
 		n := budget.Fitting(sizes)
-		if n < len(items) || time.Since(budget.renewed) > room.ReadEvery {
+		if n < len(items) || time.Since(budget.renewed) > memoryfit.ReadEvery {
 			stats, err := w.c.to.all.InfoStats(ctx, node)
 			if err != nil {
 				return fmt.Errorf("target: %w", err)
 			}
-			budget.Renew(room.Of(stats), 0) // checkRoomKnown and guardRoom decide about an unknown room
+			budget.Renew(memoryfit.Of(stats), 0) // checkRoomKnown and guardRoom decide about an unknown room
 			budget.renewed = time.Now()
 			if n = budget.Fitting(sizes); n == 0 {
-				if err := w.checkFits(&items[0], room.Of(stats)); err != nil {
+				if err := w.checkFits(&items[0], memoryfit.Of(stats)); err != nil {
 					return err
 				}
 				n = 1
@@ -71,7 +71,7 @@ func (w *writer) writeWithinBudget(ctx context.Context, node int, budget *memory
 }
 
 // checkFits returns errFull if an item needs more than a node's room.
-func (w *writer) checkFits(i *item, r room.Room) error {
+func (w *writer) checkFits(i *item, r memoryfit.Room) error {
 	bytes := r.Spendable()
 	needs := memoryFor(i)
 	if needs <= bytes {

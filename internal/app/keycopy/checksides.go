@@ -8,7 +8,7 @@ import (
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -88,7 +88,7 @@ func (c *copying) checkSourceFits(source running, from side) error {
 		if c.Follow && (source.nodes.Service().Refuses("PSYNC") || from.infos[i].Traits().Refuses("PSYNC")) {
 			return errNoPSYNC
 		}
-		if cost, grave := room.BacklogCost(node.Addr(), from.infos[i]); cost != "" && c.Follow {
+		if cost, grave := memoryfit.BacklogCost(node.Addr(), from.infos[i]); cost != "" && c.Follow {
 			if grave && !c.AllowEviction {
 				return fmt.Errorf("source: %s: raise its maxmemory, copy without --follow and --switch, or accept that with --allow-eviction", cost)
 			}

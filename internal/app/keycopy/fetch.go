@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/admin"
 )
@@ -197,7 +197,7 @@ func (f *fetcher) readLarge() error {
 	if f.c.throttle.needed() || f.page.busy {
 		from = min(from, throttledGatherFrom)
 	}
-	tight := f.l.room().ForOneReply() < room.WatchableBytes
+	tight := f.l.room().ForOneReply() < memoryfit.WatchableBytes
 	for _, name := range f.wanted {
 		if tight { // the usual five elements may miss the large ones
 			f.l.queue([]byte("MEMORY"), []byte("USAGE"), name, []byte("SAMPLES"), []byte(tightSamples))

@@ -8,29 +8,29 @@ import (
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/impact"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/walk"
 	"slotbench/internal/text/human"
 )
 
-// replyRooms holds the last room.Room of each primary of a side, by its address.
+// replyRooms holds the last memoryfit.Room of each primary of a side, by its address.
 type replyRooms struct{ byAddr sync.Map }
 
 func (r *replyRooms) update(primaries []primary) {
 	for _, p := range primaries {
-		r.byAddr.Store(p.Node, room.Of(p.info.Stats(0)))
+		r.byAddr.Store(p.Node, memoryfit.Of(p.info.Stats(0)))
 	}
 }
 
 // room returns the room of the link's server. A replica evicts nothing, and has no limit here.
-func (l *link) room() room.Room {
+func (l *link) room() memoryfit.Room {
 	if l.rooms != nil {
 		if r, found := l.rooms.byAddr.Load(l.announced); found {
-			return r.(room.Room)
+			return r.(memoryfit.Room)
 		}
 	}
-	return room.Of(serverinfo.Stats{})
+	return memoryfit.Of(serverinfo.Stats{})
 }
 
 // replyBytes returns how many bytes of replies the link may ask for at once.

@@ -12,8 +12,8 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/known"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/rdb"
-	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -129,7 +129,7 @@ func (c *copying) checkRoomKnown(ctx context.Context) error {
 // an unknown point, or nil if there is none.
 func unknownRoom(t *slot.Topology, stats []targets.NodeStats) error {
 	for i, node := range stats {
-		if _, err := room.Of(node).Safe(0).Get(); err != nil && i < len(t.Nodes) && t.Slots(i) > 0 {
+		if _, err := memoryfit.Of(node).Safe(0).Get(); err != nil && i < len(t.Nodes) && t.Slots(i) > 0 {
 			return fmt.Errorf("the room on the target's node %s is unknown: %w", node.Addr, err)
 		}
 	}
@@ -165,7 +165,7 @@ func (c *copying) tooLarge(t *slot.Topology, sizes []float64) error {
 	}
 	for i := range min(len(needs), len(c.before)) {
 		node := c.before[i]
-		left, where := room.Of(node).Storable()
+		left, where := memoryfit.Of(node).Storable()
 		if has, err := left.Get(); err == nil && needs[i] > has {
 			return fmt.Errorf("the target's node %s has room for %s (%s), and what is to be copied takes about %s there: "+
 				"give it more memory, or copy less with --match, --type or --slot", node.Addr, human.Bytes(has), where, human.Bytes(needs[i]))
@@ -275,14 +275,14 @@ func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func())
 	ctx, cancel := context.WithCancelCause(ctx)
 	c.shared = c.mayHaveForeignKeys(ctx)
 	crowding := func(before, last, now targets.NodeStats) string {
-		if room.Of(before).Tight() {
+		if memoryfit.Of(before).Tight() {
 			last.OSFreeBytes = now.OSFreeBytes // its budget slows the copy down in time
 		}
 		if !c.shared {
-			return cmp.Or(room.Evicted(before, now), room.Exhausted(last, now))
+			return cmp.Or(memoryfit.Evicted(before, now), memoryfit.Exhausted(last, now))
 		}
 		last.UsedBytes = max(last.UsedBytes, now.UsedBytes-int64(growthShare*float64(now.LimitBytes)))
-		return room.Crowding(before, last, now)
+		return memoryfit.Crowding(before, last, now)
 	}
 	if !c.DryRun {
 		c.budgets = newBudgets(c.before, c.shared)

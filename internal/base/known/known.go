@@ -7,7 +7,7 @@
 // error, so each reader has to decide what it does without the content: find
 // out in another way, ask the user, or refuse.
 //
-// For such decisions, use Nodes.Keyspace, Nodes.ReplicaLags, room.Of and Info.Number. Info.Int and
+// For such decisions, use Nodes.Keyspace, Nodes.ReplicaLags, memoryfit.Of and Info.Number. Info.Int and
 // the -1 of NodeStats are only for figures that are shown. One node's opinion is not the cluster's,
 // and an error reply comes from a server that is up (nodes.IsAnswer). Try a change with its
 // commands forbidden by an ACL.

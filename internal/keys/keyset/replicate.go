@@ -7,10 +7,10 @@ import (
 	"fmt"
 
 	"slotbench/internal/load/tap"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -28,7 +28,7 @@ func (w *worker) replicate(ctx context.Context, options redisclient.Options, o *
 	if err != nil {
 		return Note{}, cmp.Or(ctx.Err(), err)
 	}
-	cost, grave := room.BacklogCost(options.Addr, serverinfo.Parse(replies[0].Text))
+	cost, grave := memoryfit.BacklogCost(options.Addr, serverinfo.Parse(replies[0].Text))
 	if grave && !o.AllowEviction {
 		return Note{}, fmt.Errorf("%s: leave out --replication, or accept that with --allow-eviction", cost)
 	}

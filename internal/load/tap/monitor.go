@@ -12,9 +12,9 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 )
@@ -104,7 +104,7 @@ func (m *Monitor) prepare(ctx context.Context) (err error) {
 	err = await.Pause(ctx, min(impact.Baseline, m.Duration/2))
 	m.info = serverinfo.Parse(ask(m.side, infoAll...))
 	m.usual = activityBetween(earlier, m.info, time.Since(began), 1)
-	spare := room.Of(m.info.Stats(0)).ForReplies()
+	spare := memoryfit.Of(m.info.Stats(0)).ForReplies()
 	if err == nil && m.usual.logBytesPerSec()*m.roundTrip.Seconds() > spare {
 		err = fmt.Errorf("MONITOR could make the server evict keys or refuse writes: up to %s/s would fill the %s that it can spare "+
 			"within one round trip (%s); %s", human.Bytes(m.usual.logBytesPerSec()), human.Bytes(spare), human.Seconds(m.roundTrip.Seconds()), backlogRemedy)

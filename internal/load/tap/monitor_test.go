@@ -14,8 +14,8 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -218,7 +218,7 @@ func TestWatchdog(t *testing.T) {
 }
 
 func TestLimitsBesideTheRoom(t *testing.T) {
-	w := watchdog{room: room.Of(serverinfo.Stats{})}
+	w := watchdog{room: memoryfit.Of(serverinfo.Stats{})}
 	for i := 1; i <= softLimitTicks; i++ {
 		if err := w.judge(estimate{bytes: 100 * mb, longest: 100 * mb}, false); (err != nil) != (i == softLimitTicks) {
 			t.Fatalf("without a maxmemory, at tick %d: %v", i, err)
@@ -230,7 +230,7 @@ func TestLimitsBesideTheRoom(t *testing.T) {
 			t.Fatalf("while one long line arrives: %v", err)
 		}
 	}
-	if w := (watchdog{room: room.Of(serverinfo.Stats{LimitBytes: 2 * mb, Policy: "noeviction"})}); w.judge(estimate{longest: 3 * mb}, false) == nil {
+	if w := (watchdog{room: memoryfit.Of(serverinfo.Stats{LimitBytes: 2 * mb, Policy: "noeviction"})}); w.judge(estimate{longest: 3 * mb}, false) == nil {
 		t.Error("the log goes on after a line for which the server had no room")
 	}
 }

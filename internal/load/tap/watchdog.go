@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 )
@@ -41,7 +41,7 @@ type watchdog struct {
 	asking  bool
 	blind   bool // the server does not show the log's output buffer
 
-	room                 room.Room
+	room                 memoryfit.Room
 	infoAsked, listAsked time.Duration
 	overHard, overSoft   int     // ticks in a row
 	drainTicks           int     // that are left
@@ -68,7 +68,7 @@ func newWatchdog(ctx context.Context, l *Log) *watchdog {
 		own:        Share{Calls: map[string]uint64{}},
 		answers:    make(chan answer, 1),
 		blind:      m.list == nil,
-		room:       room.Of(serverinfo.Parse(l.Before).Stats(0)),
+		room:       memoryfit.Of(serverinfo.Parse(l.Before).Stats(0)),
 		drainTicks: int((await.Limit(ctx, drainLimit) + drainTrips*m.roundTrip) / tick),
 	}
 }
@@ -201,7 +201,7 @@ func (w *watchdog) take(a answer) error {
 	info := serverinfo.Parse(a.info)
 	stats := info.Stats(0)
 	stats.UncountedBytes += max(0, a.buffer)
-	w.room = room.Of(stats)
+	w.room = memoryfit.Of(stats)
 	during := activityBetween(serverinfo.Parse(w.of.Before), info, elapsed, w.own.Commands)
 	if text := slowdown(w.addr, w.usual, during); text != "" && !w.warned && w.Warn != nil {
 		w.warned = true

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -202,7 +202,7 @@ func (w *Walker) check(ctx context.Context) error {
 	others := w.info.Int(commands) - before.Int(commands) - 1 // one was INFO
 	w.checked = time.Now()
 	w.busy = !w.o.Unpaced && float64(others) > busyOpsPerSec*w.checked.Sub(began).Seconds()
-	w.replyBytes = ReplyBytes(room.Of(w.info.Stats(0)))
+	w.replyBytes = ReplyBytes(memoryfit.Of(w.info.Stats(0)))
 	w.waited = 0
 	return nil
 }

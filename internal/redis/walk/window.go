@@ -5,8 +5,8 @@ import (
 	"context"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/room"
 )
 
 // maxReplyBytes in flight keep a link of 1 Gbit/s busy for 30 ms.
@@ -14,7 +14,7 @@ const maxReplyBytes = 4 << 20
 
 // ReplyBytes returns how many bytes of replies a walk may ask of a server at once. The server
 // holds them in memory until they are sent.
-func ReplyBytes(r room.Room) int {
+func ReplyBytes(r memoryfit.Room) int {
 	return int(min(maxReplyBytes, r.ForReplies()))
 }
 

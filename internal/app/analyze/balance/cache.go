@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/notice"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
@@ -19,13 +19,13 @@ var cacheEvicted = notice.Define("new_node_evicted", notice.Warning)
 // sources: one of them is full and has evicted keys, it chooses keys as they all do, and the
 // bytes would fit if no client wrote.
 func extendsFullCache(node targets.NodeStats, sources []targets.NodeStats, bytes float64) bool {
-	r := room.Of(node)
+	r := memoryfit.Of(node)
 	if left, err := r.Left(0).Get(); err != nil || left < bytes || !r.CanEvict() || r.Fatal() {
 		return false
 	}
-	differs := func(s targets.NodeStats) bool { return s.Policy != node.Policy || !room.Of(s).CanEvict() }
+	differs := func(s targets.NodeStats) bool { return s.Policy != node.Policy || !memoryfit.Of(s).CanEvict() }
 	evicts := func(s targets.NodeStats) bool {
-		return s.Evicted > 0 && room.Of(s).BelowMaxMemory(DefaultHeadroom) <= 0
+		return s.Evicted > 0 && memoryfit.Of(s).BelowMaxMemory(DefaultHeadroom) <= 0
 	}
 	return !slices.ContainsFunc(sources, differs) && slices.ContainsFunc(sources, evicts)
 }
@@ -56,7 +56,7 @@ func (w *planExecutor) allowEvictions(ctx context.Context, x *Execution) (evicte
 				sources = append(sources, stats[x.Index[m.From]])
 			}
 		}
-		resumed := len(sources) > 0 && slices.Contains(w.filling, t.Nodes[at].ID) && !room.Of(stats[at]).Fatal()
+		resumed := len(sources) > 0 && slices.Contains(w.filling, t.Nodes[at].ID) && !memoryfit.Of(stats[at]).Fatal()
 		if resumed || (t.Slots(at) == 0 && extendsFullCache(stats[at], sources, bytes)) {
 			w.o.host.Say("the cluster is a full cache, so the new node " + stats[at].Addr + " may evict keys too")
 			x.mayEvict = append(x.mayEvict, to)

@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/rebalance"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -174,7 +174,7 @@ func (x *Execution) room(stats []targets.NodeStats, left []rebalance.SlotMove) (
 	for i, at := range x.Index {
 		receives := slices.ContainsFunc(left, func(m rebalance.SlotMove) bool { return m.To == i })
 		node := stats[at]
-		if room.Sharers(node, stats) > 1 { // what it takes, another node frees; each step is still checked
+		if memoryfit.Sharers(node, stats) > 1 { // what it takes, another node frees; each step is still checked
 			node.OSLimitBytes = 0
 		}
 		if slices.Contains(x.mayEvict, i) {

@@ -29,8 +29,8 @@ import (
 	"slotbench/internal/redis/impact"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/live"
@@ -200,7 +200,7 @@ func (o *Options) announce(nodes []*node) error {
 // checkBacklogs rules out a snapshot that a node has no room for, unless the user allows it.
 func (o *Options) checkBacklogs(nodes []*node) error {
 	for _, n := range nodes {
-		switch cost, grave := room.BacklogCost(n.Addr, n.info); {
+		switch cost, grave := memoryfit.BacklogCost(n.Addr, n.info); {
 		case cost == "" || o.Keys == Touched:
 		case !grave || o.AllowEviction:
 			o.Say(cost)

@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/room"
 	"slotbench/internal/redis/walk"
 	"slotbench/internal/text/human"
 )
@@ -27,7 +27,7 @@ const (
 // saveTouched writes the keys that still exist as an RDB file.
 func (n *node) saveTouched(ctx context.Context, keys map[int]map[string]bool) error {
 	n.DumpMicros = n.ToMicros
-	d := dumper{nowMillis: n.DumpMicros / 1e3, maxBytes: room.Of(n.info.Stats(0)).ForOneReply()}
+	d := dumper{nowMillis: n.DumpMicros / 1e3, maxBytes: memoryfit.Of(n.info.Stats(0)).ForOneReply()}
 	if n.allowEviction {
 		d.maxBytes = math.Inf(1)
 	}

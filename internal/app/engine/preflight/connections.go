@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/clients"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/targets"
 )
 
@@ -152,7 +152,7 @@ func (s *Statement) hasRoomFor(connections int) bool {
 	run.Connections = connections
 	run.Reservations = nil
 	unknown := func(node targets.NodeStats) bool {
-		_, err := room.Of(node).Left(0).Get()
+		_, err := memoryfit.Of(node).Left(0).Get()
 		return err != nil
 	}
 	if run.checkSockets() != nil || (s.Shared && slices.ContainsFunc(run.Target.Before, unknown)) {

@@ -3,7 +3,7 @@ package preflight
 import (
 	"testing"
 
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/targets"
 )
 
@@ -13,7 +13,7 @@ func TestAFastPreloadIsNoReasonToStop(t *testing.T) {
 	}
 	m := &Memory{
 		run: &Run{}, shared: true, estimate: &estimate{before: []targets.NodeStats{using(5)}},
-		budget: make([]room.Budget, 1), planned: []need{{preload: 65e6}},
+		budget: make([]memoryfit.Budget, 1), planned: []need{{preload: 65e6}},
 	}
 	for _, c := range []struct {
 		last, now int64

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
@@ -46,7 +46,7 @@ func (g *Gauge) Admit(ctx context.Context) error {
 		}
 		if next = min(next, left/2/g.perRequest[i]); next < 1 {
 			return fmt.Errorf("a request adds about %s to node %s, which has %s left (%s), so the run stopped: %s",
-				human.Bytes(g.perRequest[i]), node.Addr, human.Bytes(max(0, left)), room.Of(node).AtLimit(), stoppedRemedy(node))
+				human.Bytes(g.perRequest[i]), node.Addr, human.Bytes(max(0, left)), memoryfit.Of(node).AtLimit(), stoppedRemedy(node))
 		}
 	}
 	g.last = stats

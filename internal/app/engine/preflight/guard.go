@@ -21,7 +21,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -40,7 +40,7 @@ const (
 // guards reports whether some node has a memory limit that the run must stay below.
 func (m *Memory) guards() bool {
 	return slices.ContainsFunc(m.before, func(node targets.NodeStats) bool {
-		return (node.LimitBytes > 0 || room.Of(node).Tight()) && m.protects(node)
+		return (node.LimitBytes > 0 || memoryfit.Of(node).Tight()) && m.protects(node)
 	})
 }
 
@@ -51,7 +51,7 @@ func (m *Memory) HasBudget() bool { return m.worst == nil && m.guards() }
 // evicts keys or runs low on memory, Watch calls full(err).
 func (m *Memory) Watch(ctx context.Context, full func(error)) (stop func()) {
 	limited := func(node targets.NodeStats) bool { return node.LimitBytes != 0 }
-	tight := slices.ContainsFunc(m.before, func(node targets.NodeStats) bool { return room.Of(node).Tight() })
+	tight := slices.ContainsFunc(m.before, func(node targets.NodeStats) bool { return memoryfit.Of(node).Tight() })
 	switch {
 	case slices.ContainsFunc(m.before, m.protects) && (tight || slices.ContainsFunc(m.before, limited)):
 		return admin.WatchRoom(ctx, m.before, m.stats, m.crowding, full)
@@ -61,25 +61,25 @@ func (m *Memory) Watch(ctx context.Context, full func(error)) (stop func()) {
 	return func() {}
 }
 
-// crowding is room.Crowding, except that growth within the statement is no reason to stop.
+// crowding is memoryfit.Crowding, except that growth within the statement is no reason to stop.
 func (m *Memory) crowding(before, last, now targets.NodeStats) string {
 	if m.bounded {
 		last.OSFreeBytes = now.OSFreeBytes
 	}
 	if !m.protects(before) {
-		return room.Exhausted(last, now)
+		return memoryfit.Exhausted(last, now)
 	}
 	i := slices.IndexFunc(m.before, func(node targets.NodeStats) bool { return node.Addr == now.Addr })
 	if i >= 0 {
 		m.renewBudget(i, now)
 	}
 	if i >= 0 && i < len(m.worst) && now.UsedBytes >= 0 && float64(now.UsedBytes-before.UsedBytes) <= m.worst[i].total() {
-		return cmp.Or(room.Evicted(before, now), room.Exhausted(last, now))
+		return cmp.Or(memoryfit.Evicted(before, now), memoryfit.Exhausted(last, now))
 	}
 	if i >= 0 && i < len(m.planned) { // a preload ends where it was planned to, however fast it is
 		last.UsedBytes = max(last.UsedBytes, before.UsedBytes+int64(m.planned[i].preload))
 	}
-	return room.Crowding(before, last, now)
+	return memoryfit.Crowding(before, last, now)
 }
 
 // Recheck returns an error if a load no longer fits, now that its rate or the size of
@@ -134,14 +134,14 @@ func (m *Memory) Allowance(ctx context.Context, planned, perSec float64) (reques
 			n := m.needs(float64(requests+1), 0)[i]
 			return memoryMargin*(n.growth+n.server+float64(requests+1)*(m.measured[i]+m.fanOut*m.requestBytes)+m.loadBuffers()) > left-m.unconnected(node, i)
 		}))
-		lasts := fits >= watchedSeconds*perSec || left >= room.WatchableBytes
+		lasts := fits >= watchedSeconds*perSec || left >= memoryfit.WatchableBytes
 		if (lasts && fits >= watchedInFlights*m.inFlight) || (planned > 0 && planned <= fits) {
 			continue
 		}
 		if usedUp == nil || int64(fits) < requests {
 			requests = int64(fits)
 			usedUp = fmt.Errorf("node %s had room for about %s (%s, %s), so the run stopped: %s",
-				node.Addr, human.Counted(requests, "more request"), human.Bytes(max(0, left)), room.Of(node).AtLimit(), stoppedRemedy(node))
+				node.Addr, human.Counted(requests, "more request"), human.Bytes(max(0, left)), memoryfit.Of(node).AtLimit(), stoppedRemedy(node))
 		}
 	}
 	return requests, usedUp
@@ -149,9 +149,9 @@ func (m *Memory) Allowance(ctx context.Context, planned, perSec float64) (reques
 
 // roomOf returns the room of a node, with its share of the memory that it has in common
 // with others, which the load fills at the same time.
-func (m *Memory) roomOf(node targets.NodeStats) room.Room {
-	node.OSFreeBytes /= int64(room.Sharers(node, m.before))
-	return room.Of(node)
+func (m *Memory) roomOf(node targets.NodeStats) memoryfit.Room {
+	node.OSFreeBytes /= int64(memoryfit.Sharers(node, m.before))
+	return memoryfit.Of(node)
 }
 
 // unconnected returns the memory of those of the load's connections to a node that
@@ -189,7 +189,7 @@ func (m *Memory) Spend(r *request.Request) error {
 	}
 	node := m.before[i]
 	return fmt.Errorf("the trace could fill node %s (%s) before its memory is read again, so the run stopped: lower --speed, %s",
-		node.Addr, room.Of(node).AtLimit(), stoppedRemedy(node))
+		node.Addr, memoryfit.Of(node).AtLimit(), stoppedRemedy(node))
 }
 
 // StartsSlowly reports whether some of the load's requests must be sent one at a time

@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/base/host"
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/testkit"
 )
 
@@ -210,7 +210,7 @@ func TestThisMachine(t *testing.T) {
 		c.phase = preflight.Phase{Requests: test.requests, Seconds: 1}
 		run := c.run(t, s)
 		run.Target.Before[0].PID = os.Getpid()
-		room.ReadOS(host.Local(), host.Self, &run.Target.Before[0])
+		memoryfit.ReadOS(host.Local(), host.Self, &run.Target.Before[0])
 		notes, err := run.CheckMachine(2)
 		if (err == nil) != test.hasFiles || (err == nil && len(notes) == 0) {
 			t.Errorf("%s: got %v and %v; want enough files: %t, and a note on the shared machine", name, notes, err, test.hasFiles)

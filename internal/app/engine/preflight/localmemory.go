@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -24,7 +24,7 @@ func isLocal(node targets.NodeStats) bool { return node.PID > 0 && node.OSLimitB
 func (m *Memory) machineLacks(needs []need) *Need {
 	own := !m.run.Target.Attached()
 	var sum need
-	var demands, whole []room.Demand // whole has the margin, and counts on no eviction
+	var demands, whole []memoryfit.Demand // whole has the margin, and counts on no eviction
 	for i, node := range m.run.Target.Before[:min(len(needs), len(m.before))] {
 		if !isLocal(node) {
 			continue
@@ -35,11 +35,11 @@ func (m *Memory) machineLacks(needs []need) *Need {
 		if own {
 			bytes /= memoryMargin
 		}
-		bytes = min(bytes, max(0, room.Of(node).BelowMaxMemory(0))+n.buffers)
+		bytes = min(bytes, max(0, memoryfit.Of(node).BelowMaxMemory(0))+n.buffers)
 		demands = append(demands, m.demands(node, bytes)...)
 		whole = append(whole, m.demands(node, n.total())...)
 	}
-	short := room.Lacking(host.Local(), demands, own)
+	short := memoryfit.Lacking(host.Local(), demands, own)
 	if short == nil {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (m *Memory) machineLacks(needs []need) *Need {
 	if slices.ContainsFunc(m.before, m.mayFork) {
 		reason += " (half of it for " + forkText + ")"
 	}
-	short = cmp.Or(room.Lacking(host.Local(), whole, own), short)
+	short = cmp.Or(memoryfit.Lacking(host.Local(), whole, own), short)
 	return &Need{
 		Reason: reason,
 		Remedy: m.lowerNeed(sum, sum.total()*short.Has/short.Needs/memoryMargin) + ", or use a system with more memory",
@@ -64,14 +64,14 @@ func (m *Memory) machineLacks(needs []need) *Need {
 }
 
 // demands returns what a node and its replicas take from this machine to store some bytes.
-func (m *Memory) demands(node targets.NodeStats, bytes float64) []room.Demand {
+func (m *Memory) demands(node targets.NodeStats, bytes float64) []memoryfit.Demand {
 	if m.mayFork(node) {
 		bytes *= forkCopies
 	}
 	if node.OSReplicaPID == 0 {
-		return []room.Demand{{PID: node.PID, Bytes: bytes, Replicas: node.Copies}}
+		return []memoryfit.Demand{{PID: node.PID, Bytes: bytes, Replicas: node.Copies}}
 	}
-	return []room.Demand{{PID: node.PID, Bytes: bytes, Replicas: max(0, node.Copies-1)}, {PID: node.OSReplicaPID, Bytes: bytes}}
+	return []memoryfit.Demand{{PID: node.PID, Bytes: bytes, Replicas: max(0, node.Copies-1)}, {PID: node.OSReplicaPID, Bytes: bytes}}
 }
 
 // While a forked child writes the data to disk, each page that the run changes exists twice.
@@ -100,8 +100,8 @@ func (m *Memory) osStats(context.Context) ([]targets.NodeStats, error) {
 			if pid := stats[i].OSReplicaPID; pid > 0 {
 				replicas = []int{pid}
 			}
-			room.ReadOS(host.Local(), stats[i].PID, &stats[i], replicas...)
-			stats[i].UsedBytes += max(0, m.run.Target.Before[i].OSFreeBytes-stats[i].OSFreeBytes) / int64(room.Sharers(stats[i], stats))
+			memoryfit.ReadOS(host.Local(), stats[i].PID, &stats[i], replicas...)
+			stats[i].UsedBytes += max(0, m.run.Target.Before[i].OSFreeBytes-stats[i].OSFreeBytes) / int64(memoryfit.Sharers(stats[i], stats))
 		}
 	}
 	return lists.Map(stats, m.view), nil
@@ -136,12 +136,12 @@ func (m *Memory) unknownLimit() string {
 // same time. It returns an error if the machine has too little memory for all
 // of them.
 func CheckTogether(runs []*Run) error {
-	demands := lists.Map(runs, func(r *Run) room.Demand {
+	demands := lists.Map(runs, func(r *Run) memoryfit.Demand {
 		requests, seconds, _ := plannedLoad(r.Phases)
 		needs := newEstimate(r, slot.Even(slot.DefaultCount, []slot.Node{{}})).needs(requests, seconds)
-		return room.Demand{PID: host.Self, Bytes: lists.SumOf(needs, need.total)}
+		return memoryfit.Demand{PID: host.Self, Bytes: lists.SumOf(needs, need.total)}
 	})
-	if short := room.Lacking(host.Local(), demands, false); short != nil {
+	if short := memoryfit.Lacking(host.Local(), demands, false); short != nil {
 		return app.Usagef("this machine has %s of memory left, and %d systems at the same time need about %s: "+
 			"lower --keys or --value-size, or leave out --turns to run them one after the other",
 			human.Bytes(short.Has), len(runs), human.Bytes(short.Needs))

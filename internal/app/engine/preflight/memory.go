@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
@@ -20,7 +20,7 @@ type Memory struct {
 	shared bool
 	// budget holds, for each node, the bytes that a trace may still write before the
 	// node's memory is read again.
-	budget []room.Budget
+	budget []memoryfit.Budget
 
 	planned []need // by node, for the phases whose length is known
 	// worst holds the most that the run can add to each node. It is nil if that is
@@ -37,7 +37,7 @@ func (s *Statement) estimateMemory() {
 	m := &Memory{run: r, shared: s.Shared, estimate: newEstimate(r, r.Target.Topology)}
 	m.writes = s.Writes
 	m.before = lists.Map(r.Target.Before, m.view)
-	m.budget = make([]room.Budget, len(m.before))
+	m.budget = make([]memoryfit.Budget, len(m.before))
 	for i, node := range m.before {
 		m.budget[i].Growth = traceGrowth
 		m.renewBudget(i, node)
@@ -77,7 +77,7 @@ func (m *Memory) view(node targets.NodeStats) targets.NodeStats {
 		node.OSFreeBytes /= forkCopies
 	}
 	counted := node.Keys > 0 && node.Expiring >= 0 && node.UsedBytes > 0 && m.run.Target.Others.DB == 0
-	if m.run.AllowEviction && m.writes && strings.HasPrefix(node.Policy, "volatile-") && counted && !room.Of(node).Fatal() {
+	if m.run.AllowEviction && m.writes && strings.HasPrefix(node.Policy, "volatile-") && counted && !memoryfit.Of(node).Fatal() {
 		evictable := int64(float64(node.UsedBytes) * float64(node.Expiring) / float64(node.Keys))
 		node.UsedBytes -= evictable
 		node.OSFreeBytes += evictable
@@ -124,11 +124,11 @@ func (m *Memory) growthKnown() bool {
 func (s *Statement) needRoomKnown() {
 	r := s.run
 	for _, node := range r.Target.Before {
-		_, unknown := room.Of(node).Left(0).Get()
+		_, unknown := memoryfit.Of(node).Left(0).Get()
 		if unknown == nil || node.Replica || !s.Writes {
 			continue
 		}
-		if _, err := room.Of(node).Safe(0).Get(); err != nil && !r.AllowEviction {
+		if _, err := memoryfit.Of(node).Safe(0).Get(); err != nil && !r.AllowEviction {
 			size := r.Demand.dataText(s.Memory)
 			if s.Memory.coversLoad {
 				size = "about " + human.Bytes(lists.SumOf(s.Memory.planned, need.total)) + " more"
@@ -150,7 +150,7 @@ func (m *Memory) protects(node targets.NodeStats) bool {
 
 // mayEvict reports whether a node may make room by evicting keys.
 func mayEvict(node targets.NodeStats) bool {
-	r := room.Of(node)
+	r := memoryfit.Of(node)
 	return r.CanEvict() && !r.Fatal()
 }
 
@@ -166,7 +166,7 @@ type shortage struct {
 func (m *Memory) lacks(stats []targets.NodeStats, needs []need) (all []shortage) {
 	for i, n := range needs[:min(len(needs), len(stats))] {
 		node := stats[i]
-		left, where := room.Of(node).Storable()
+		left, where := memoryfit.Of(node).Storable()
 		has, err := left.Get()
 		if node.Addr == "" || err != nil || n.total() <= has { // needRoomKnown deals with an unknown room
 			continue
@@ -174,7 +174,7 @@ func (m *Memory) lacks(stats []targets.NodeStats, needs []need) (all []shortage)
 		l := shortage{need: n, has: has, binds: m.protects(node)}
 		l.Reason = fmt.Sprintf("node %s has room for %s (%s), and the run needs about %s there (%s)",
 			node.Addr, human.Bytes(has), where, human.Bytes(n.total()), n.parts())
-		if m.mayFork(node) && room.Of(node).Fatal() {
+		if m.mayFork(node) && memoryfit.Of(node).Fatal() {
 			l.Reason += "; as much room again is kept for " + forkText
 		}
 		l.Remedy = m.lowerNeed(n, has)
@@ -182,7 +182,7 @@ func (m *Memory) lacks(stats []targets.NodeStats, needs []need) (all []shortage)
 		case mayEvict(node):
 			l.Flag = AllowEviction
 			l.Remedy += ", or add --allow-eviction to let the node evict keys, also yours"
-		case !m.writes && node.LimitBytes > 0 && !room.Of(node).Fatal():
+		case !m.writes && node.LimitBytes > 0 && !memoryfit.Of(node).Fatal():
 			l.Flag = AllowEviction
 			l.Remedy += ", or add --allow-eviction although the node may then refuse writes during the run"
 		default:

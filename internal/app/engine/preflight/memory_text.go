@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/text/human"
 	"slotbench/workloads"
 )
@@ -60,7 +60,7 @@ func (m *Memory) lines() (lines []string) {
 		if node.OSGroup == "" {
 			node.OSLimitBytes = 0 // the machine's memory is the same for all
 		}
-		left, _ := room.Of(node).Left(0).Get()
+		left, _ := memoryfit.Of(node).Left(0).Get()
 		return min(left, endless) - m.planned[i].total()
 	}
 	var nodes []int
@@ -74,7 +74,7 @@ func (m *Memory) lines() (lines []string) {
 	}
 	i := slices.MinFunc(nodes, func(a, b int) int { return cmp.Compare(spare(a), spare(b)) })
 	text := fmt.Sprintf("about %s on %s (%s)", human.Bytes(m.planned[i].total()), stats[i].Addr, m.planned[i].parts())
-	r := room.Of(stats[i])
+	r := memoryfit.Of(stats[i])
 	switch left, err := r.Left(0).Get(); {
 	case err != nil:
 		text += "; its room is unknown"
@@ -122,7 +122,7 @@ func mostKeys(w *workloads.Workload) (keys int) {
 // RoomBytes returns how much all nodes together can still store. It reports false if one has no known limit.
 func (s *Statement) RoomBytes() (bytes float64, known bool) {
 	for _, node := range s.run.Target.Before {
-		left, err := room.Of(node).Left(0).Get()
+		left, err := memoryfit.Of(node).Left(0).Get()
 		if err != nil || left >= endless {
 			return 0, false
 		}

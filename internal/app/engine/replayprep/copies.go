@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"slotbench/internal/app/engine/targetstate"
-	"slotbench/internal/redis/room"
+	"slotbench/internal/redis/memoryfit"
 	"slotbench/workloads/replay"
 )
 
@@ -18,7 +18,7 @@ func RoomForCopies(ctx context.Context, target targetstate.Target, s Settings) (
 	r := replay.Room{Bytes: maxCopiesBytes, Connections: s.Connections}
 	stats, err := target.Cluster.Stats(ctx)
 	for _, node := range stats {
-		left, _ := room.Of(node).Storable()
+		left, _ := memoryfit.Of(node).Storable()
 		if bytes, unknown := left.Get(); unknown == nil {
 			r.Bytes = min(r.Bytes, bytes/2)
 		} else if !target.MayEvict {

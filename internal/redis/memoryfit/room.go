@@ -1,4 +1,4 @@
-// Package room answers "does it fit?" for everything that takes a server's memory: runs,
+// Package memoryfit answers "does it fit?" for everything that takes a server's memory: runs,
 // copies and slot migrations, and the replies and the replication backlog of a reader.
 //
 // A Room is what a node can still take. It ends at the node's maxmemory, where the node
@@ -10,7 +10,7 @@
 // without saying so.
 //
 // internal/redis/keysize says what a key will take.
-package room
+package memoryfit
 
 import (
 	"fmt"

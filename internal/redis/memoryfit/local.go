@@ -1,4 +1,4 @@
-package room
+package memoryfit
 
 import (
 	"slices"
