@@ -5,7 +5,7 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/keyspace"
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/slot"
 )
 
@@ -62,9 +62,9 @@ type (
 	// database.
 	Connection = endpoint.Connection
 	// Roster holds the node that is expected at each address of a cluster.
-	Roster = roster.Roster
+	Roster = nodeidentity.Roster
 	// ExpectedNode is the node that a new connection must prove to have reached.
-	ExpectedNode = roster.Expected
+	ExpectedNode = nodeidentity.Expected
 )
 
 // The types with which a load is sent. The requests are those of package workloads.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"slotbench/internal/load/request"
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 )
 
 // The defaults and limits that the drivers share.
@@ -63,7 +63,7 @@ const NoPortAdvice = request.NoPortAdvice
 // ClassOf returns the class of an error that is not a server's reply. For an
 // unknown error, it returns its second argument.
 func ClassOf(err error, otherwise string) string {
-	if _, wrong := errors.AsType[roster.WrongNode](err); wrong {
+	if _, wrong := errors.AsType[nodeidentity.WrongNode](err); wrong {
 		return ClassWrongNode
 	}
 	var failure net.Error

@@ -21,7 +21,7 @@ var publicPackages = []string{"workloads", "targets", "results", "results/compar
 // opaqueTypes lists the internal types that another module only passes on. They need an
 // alias, but the types of their fields and methods do not.
 var opaqueTypes = []string{
-	"internal/redis/roster.Roster", "internal/redis/roster.Expected",
+	"internal/redis/nodeidentity.Roster", "internal/redis/nodeidentity.Expected",
 	"internal/text/human.Document", "internal/text/human.Section",
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/redis/endpoint"
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/targets"
 )
 
@@ -131,7 +131,7 @@ func clusterOptions(access targets.Access, addrs []string, o Options) (*redis.Cl
 
 // proving adds a check of the node's id to what a new connection does first. go-redis
 // connects while a request waits, so the checks end once one has passed.
-func proving(first func(context.Context, *redis.Conn) error, expected roster.Expected) func(context.Context, *redis.Conn) error {
+func proving(first func(context.Context, *redis.Conn) error, expected nodeidentity.Expected) func(context.Context, *redis.Conn) error {
 	var proven atomic.Bool
 	return func(ctx context.Context, conn *redis.Conn) error {
 		if first != nil {

@@ -23,9 +23,9 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -46,7 +46,7 @@ type Options struct {
 	// NewPassword, NamePerNode and Roster are as in targets.Access. The Nodes keep the Roster current.
 	NewPassword func() string
 	NamePerNode bool
-	Roster      *roster.Roster
+	Roster      *nodeidentity.Roster
 	// DB is the database of the load and of the figures about keys. The clients of
 	// Nodes stay in database 0, since a slot moves with its keys in all databases.
 	DB       int

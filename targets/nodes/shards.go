@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -164,7 +164,7 @@ func (n *Nodes) remember(view View) {
 // learn does the work of remember. The caller holds n.mu.
 func (n *Nodes) learn(view View) {
 	n.shards.learn(view)
-	n.options.Roster.Learn(roster.MembersOf(view), view.Myself)
+	n.options.Roster.Learn(nodeidentity.MembersOf(view), view.Myself)
 }
 
 // silentShard is the error of a shard in which no primary answers.

@@ -15,7 +15,7 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -184,7 +184,7 @@ func findNodes(ctx context.Context, rawURL string, options AttachOptions) (*node
 	access = access.ReachedBy(ctx, asked, view, node.Host)
 	access.Front = cmp.Or(access.Front, frontOfShards(view, targets.Access{Reach: access.Reach}.Dial, info))
 	if access.Front == nil || access.Front.Denied { // behind a front, any server may answer
-		access.Roster = roster.New(roster.MembersOf(view))
+		access.Roster = nodeidentity.New(nodeidentity.MembersOf(view))
 	}
 	access.Bypassed = options.bypassed(ctx, node, view, targets.Access{Reach: access.Reach}.Dial)
 	all := nodes.New(access, primaries(view))
@@ -208,7 +208,7 @@ func holdToReplica(ctx context.Context, access nodes.Options, node slot.Node, in
 		return closeUnlessUsable(nil, fmt.Errorf("%s is a replica that hides its run_id, so its connections may reach different servers: "+
 			"name the primary", node.Addr()))
 	}
-	access.Roster = roster.OfReplica(info["run_id"])
+	access.Roster = nodeidentity.OfReplica(info["run_id"])
 	one := nodes.New(access, []slot.Node{node})
 	one.Recognize(ctx, info, false)
 	if one.ReplicaOf() == "" {
@@ -311,7 +311,7 @@ func checkServes(ctx context.Context, all *nodes.Nodes) error {
 	list := all.List()
 	states, err := fanout.Map(ctx, list, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) (nodes.Info, error) {
 		state, err := awaitJoined(ctx, all, i)
-		if wrong, is := errors.AsType[roster.WrongNode](err); is {
+		if wrong, is := errors.AsType[nodeidentity.WrongNode](err); is {
 			return nil, wrong
 		}
 		if err != nil && !nodes.IsErrorReply(err) {

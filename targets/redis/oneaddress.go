@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
@@ -32,7 +32,7 @@ func frontOfAddress(ctx context.Context, asked *nodes.Nodes, info nodes.Info, vi
 	}
 	shards := slices.DeleteFunc(slices.Clone(view.Primaries), func(p nodes.Primary) bool { return len(p.Owned) == 0 })
 	for _, shard := range shards {
-		if _, err := asked.Do(ctx, 0, "EXISTS", roster.KeyIn(shard.Owned[0])); redisclient.HasCode(err, "MOVED") {
+		if _, err := asked.Do(ctx, 0, "EXISTS", nodeidentity.KeyIn(shard.Owned[0])); redisclient.HasCode(err, "MOVED") {
 			return nil, ErrRedirects
 		}
 	}

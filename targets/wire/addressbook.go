@@ -15,8 +15,8 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -42,7 +42,7 @@ type addressBook struct {
 	reach   func(addr string) string
 
 	connection endpoint.Connection
-	roster     *roster.Roster
+	roster     *nodeidentity.Roster
 	lookup     func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
@@ -52,7 +52,7 @@ type entry struct {
 	socket     string                           // path of the node's unix socket; "": it is reached by TCP
 	resolved   atomic.Pointer[[]netip.AddrPort] // nil: not resolved yet
 	tls        *tls.Config                      // nil: no TLS
-	expected   roster.Expected
+	expected   nodeidentity.Expected
 	pace       *clients.Pace
 	working    atomic.Int64 // the argument of pick with which a connection was last opened
 

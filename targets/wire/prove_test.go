@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -22,7 +22,7 @@ func TestConnectionProvesItsNode(t *testing.T) {
 	} {
 		tgt := simTarget(1, true)
 		tgt.topology.Nodes[0].ID = "meant"
-		tgt.roster = roster.Of(tgt.topology)
+		tgt.roster = nodeidentity.Of(tgt.topology)
 		s := newSimOf(t, tgt, Options{})
 		got := map[string]int{}
 		s.takes = func(_ *conn, n int) int { return min(n, 10) }
@@ -49,9 +49,9 @@ func TestConnectionProvesItsNode(t *testing.T) {
 // TestNodeAtANewAddress lets the host name of a cluster's node get another address.
 func TestNodeAtANewAddress(t *testing.T) {
 	const addr = "node.test:7000"
-	members := roster.New([]roster.Member{{Node: slot.Node{Host: "node.test", Port: 7000, ID: "meant"}}})
+	members := nodeidentity.New([]nodeidentity.Member{{Node: slot.Node{Host: "node.test", Port: 7000, ID: "meant"}}})
 	for name, c := range map[string]struct {
-		roster *roster.Roster
+		roster *nodeidentity.Roster
 		want   string
 	}{
 		"with an id":  {members, "127.0.0.3:7000"},

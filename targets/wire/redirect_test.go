@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
@@ -295,7 +295,7 @@ func TestAMovedWithinAShardMovesAllItsSlots(t *testing.T) {
 	for replicaOf, wantSlots := range map[string]int{"first": int(slot.DefaultCount), "": 1} {
 		tgt := simTarget(1, true)
 		s := newSimOf(t, tgt, Options{})
-		s.core.book.roster = roster.New([]roster.Member{
+		s.core.book.roster = nodeidentity.New([]nodeidentity.Member{
 			{Node: slot.Node{Host: "10.0.0.1", Port: 7000, ID: "first"}},
 			{Node: slot.Node{Host: "10.0.0.1", Port: 7001, ID: "second"}, Of: replicaOf},
 		})

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/endpoint"
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -94,7 +94,7 @@ type target struct {
 	readOnly   bool           // connections may read from replicas
 	readers    [][]int16      // by owner: the nodes that answer reads of its slots; nil: the owner
 	connection endpoint.Connection
-	roster     *roster.Roster // nil: connections prove nothing
+	roster     *nodeidentity.Roster // nil: connections prove nothing
 }
 
 // checkTarget checks access and topology, and returns the target that they

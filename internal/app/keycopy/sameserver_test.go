@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/targets/redis"
 )
 
@@ -75,7 +75,7 @@ func TestReaderEndpoint(t *testing.T) {
 	for _, want := range []struct {
 		err  error
 		keys int
-	}{{nil, 10}, {roster.ErrOtherReplica, 0}} {
+	}{{nil, 10}, {nodeidentity.ErrOtherReplica, 0}} {
 		target := start(t)
 		_, err := Copy(t.Context(), Running(from), target.nodes(), Options{})
 		if keys := len(target.Keys()); !errors.Is(err, want.err) || keys != want.keys {

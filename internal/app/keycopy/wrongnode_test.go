@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/peer"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/testkit"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -30,7 +30,7 @@ func TestSwappedAddresses(t *testing.T) {
 		for _, reach := range []func(string) string{nil, swapped} {
 			check := func(kind string, err error) {
 				t.Helper()
-				if _, wrong := errors.AsType[roster.WrongNode](err); wrong != (reach != nil) || (reach == nil && err != nil) {
+				if _, wrong := errors.AsType[nodeidentity.WrongNode](err); wrong != (reach != nil) || (reach == nil && err != nil) {
 					t.Errorf("%s, swapped: %v: %s: %v", rule, reach != nil, kind, err)
 				}
 			}

@@ -27,10 +27,10 @@ import (
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/threadload"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/redis/walk"
@@ -107,7 +107,7 @@ func (n *nodeScan) run(ctx context.Context, client redisclient.Client) error {
 		n.o.warn(n.options.Addr + " is a replica that is cut off from its primary, so its keys may be old or missing")
 	}
 	if id := n.info["run_id"]; id != "" && n.info["role"] == "slave" && n.info["cluster_enabled"] != "1" {
-		n.options.Node = roster.OfReplica(id).Expect(n.options.Addr, n.options.Addr)
+		n.options.Node = nodeidentity.OfReplica(id).Expect(n.options.Addr, n.options.Addr)
 	}
 	if n.server, err = n.o.addRunning(ctx, client, n.info, n.slots); err != nil {
 		return err

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
 )
 
@@ -54,12 +54,12 @@ func checkFront(ctx context.Context, options redisclient.Options, t *slot.Topolo
 	}
 	client := redisclient.New(options)
 	defer client.Close()
-	var wrong *roster.WrongNode
+	var wrong *nodeidentity.WrongNode
 	reached := ""
 	for _, i := range shards {
 		first := t.Owned(i)[0]
-		if err := client.Do(ctx, "EXISTS", roster.KeyIn(first)).Err(); redisclient.HasCode(err, "MOVED") {
-			wrong = &roster.WrongNode{Announced: t.Nodes[i].Addr(), Dialed: options.Addr, Evidence: "it redirects that node's slots"}
+		if err := client.Do(ctx, "EXISTS", nodeidentity.KeyIn(first)).Err(); redisclient.HasCode(err, "MOVED") {
+			wrong = &nodeidentity.WrongNode{Announced: t.Nodes[i].Addr(), Dialed: options.Addr, Evidence: "it redirects that node's slots"}
 		} else if err == nil {
 			reached = t.Nodes[i].Addr()
 		}
@@ -92,7 +92,7 @@ func isDialError(err error) bool {
 // fault wraps err with the node's address. If the connection has failed, the
 // error also names the flag that may help.
 func (a Access) fault(n *slot.Node, err error) error {
-	if wrong, is := errors.AsType[roster.WrongNode](err); is {
+	if wrong, is := errors.AsType[nodeidentity.WrongNode](err); is {
 		return wrong
 	}
 	at := a.addressOf(n)

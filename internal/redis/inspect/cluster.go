@@ -13,9 +13,9 @@ import (
 	"slotbench/internal/redis/clustermap"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
 )
 
@@ -168,7 +168,7 @@ func (c Cluster) EachNode(ctx context.Context, t *slot.Topology, call func(node 
 	if err != nil {
 		return err
 	}
-	expected := roster.Of(t)
+	expected := nodeidentity.Of(t)
 	return fanout.AtMost(len(t.Nodes), t.Nodes, func(i int, node slot.Node) error {
 		own := options
 		own.Addr = c.addressOf(&node)

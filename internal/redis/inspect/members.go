@@ -12,8 +12,8 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/slot"
 )
 
@@ -90,10 +90,10 @@ func (c Cluster) Members(ctx context.Context) (Members, error) {
 
 // membersOf returns the servers of a view, at the addresses at which they are reached.
 func (c Cluster) membersOf(ctx context.Context, server Server, view clusternodes.View, host string, options redisclient.Options) []Member {
-	listed := roster.MembersOf(view)
-	named := &slot.Topology{Nodes: lists.Map(listed, func(m roster.Member) slot.Node { return m.Node })}
+	listed := nodeidentity.MembersOf(view)
+	named := &slot.Topology{Nodes: lists.Map(listed, func(m nodeidentity.Member) slot.Node { return m.Node })}
 	c.nameHosts(ctx, server, named, host)
-	expected := roster.New(listed)
+	expected := nodeidentity.New(listed)
 	var members []Member
 	for i := range named.Nodes {
 		m := Member{Replica: i >= len(view.Primaries), Slots: listed[i].Owned, Options: options}
@@ -106,7 +106,7 @@ func (c Cluster) membersOf(ctx context.Context, server Server, view clusternodes
 		m.Announced = named.Nodes[i].Addr()
 		m.Addr = c.addressOf(&named.Nodes[i])
 		if proxy := lists.Find(members, func(earlier *Member) bool { return earlier.Addr == m.Addr }); proxy != nil {
-			proxy.Node = roster.Expected{} // it stands for several nodes
+			proxy.Node = nodeidentity.Expected{} // it stands for several nodes
 			continue
 		}
 		m.Node = expected.Expect(named.Nodes[i].Addr(), m.Addr)

@@ -22,8 +22,8 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/resp"
-	"slotbench/internal/redis/roster"
 )
 
 // Client sends commands to a server. It connects when the first command needs it.
@@ -174,8 +174,8 @@ func greet(ctx context.Context, o Options, conn *redis.Conn) error {
 	return nil
 }
 
-// askOn returns a roster.Ask for a connection.
-func askOn(ctx context.Context, conn *redis.Conn) roster.Ask {
+// askOn returns a nodeidentity.Ask for a connection.
+func askOn(ctx context.Context, conn *redis.Conn) nodeidentity.Ask {
 	return func(commands ...[]string) ([]resp.Value, error) {
 		var batch Batch
 		for _, words := range commands {

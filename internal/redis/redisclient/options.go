@@ -12,7 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"slotbench/internal/redis/endpoint"
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 )
 
 // The time limits of a client.
@@ -32,7 +32,7 @@ type Options struct {
 	endpoint.Connection
 	Addr string
 	// Node is the node of a cluster that each new connection must prove to have reached.
-	Node roster.Expected
+	Node nodeidentity.Expected
 	// Reach, if not nil, returns the address to dial in place of addr. It is called
 	// for each new connection.
 	Reach func(addr string) string

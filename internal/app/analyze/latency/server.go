@@ -10,8 +10,8 @@ import (
 	"slotbench/internal/app/diagnosis"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/inspect"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/redisclient"
-	"slotbench/internal/redis/roster"
 	"slotbench/internal/redis/serverinfo"
 )
 
@@ -44,7 +44,7 @@ func (s *server) open(ctx context.Context, portable, pingOnly bool) error {
 		deadline, _ := ctx.Deadline()
 		s.gaveUp = err != nil && !s.answered.Before(deadline)
 	}
-	if wrong, is := errors.AsType[roster.WrongNode](err); is {
+	if wrong, is := errors.AsType[nodeidentity.WrongNode](err); is {
 		s.wrong = wrong
 		return nil
 	}

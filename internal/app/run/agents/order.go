@@ -11,7 +11,7 @@ import (
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/endpoint"
-	"slotbench/internal/redis/roster"
+	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/goredis"
@@ -38,9 +38,9 @@ type Order struct {
 	KeysOnly           bool
 	TLS                *endpoint.Certificates
 	NamePerNode        bool
-	Members            []roster.Member // the nodes that connections must prove to have reached
-	Maps               []string        // rules of --map
-	Followed           string          // the --target URL, if Sentinels or its host name may lead to another primary
+	Members            []nodeidentity.Member // the nodes that connections must prove to have reached
+	Maps               []string              // rules of --map
+	Followed           string                // the --target URL, if Sentinels or its host name may lead to another primary
 	AddressOnly        bool
 	Reads              *targets.Reads
 	Topology           Topology
@@ -91,7 +91,7 @@ func (s *Order) access() (targets.Access, error) {
 	access := targets.Access{Addrs: s.Addrs, Cluster: s.Cluster, Username: s.Username, Password: s.Password, DB: s.DB, Reads: s.Reads}
 	access.KeysOnly = s.KeysOnly
 	access.NamePerNode = s.NamePerNode
-	access.Roster = roster.New(s.Members)
+	access.Roster = nodeidentity.New(s.Members)
 	var err error
 	if access.Reach, err = endpoint.AddressRules(s.Maps).Reach(); err != nil {
 		return access, err

@@ -1,4 +1,4 @@
-// Package roster lets a connection prove which node of a cluster it has reached.
+// Package nodeidentity lets a connection prove which node of a cluster it has reached.
 //
 // An address does not prove that. A forwarded port, a gateway or a --map rule may lead to
 // another node, which answers SCAN, INFO and DBSIZE just as well. So a Roster holds the id
@@ -7,7 +7,7 @@
 // outside a cluster is known by its run_id (replica.go).
 //
 // The package opens no connection itself.
-package roster
+package nodeidentity
 
 import (
 	"cmp"
