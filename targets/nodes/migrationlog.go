@@ -28,6 +28,11 @@ func (m LoggedMigration) Running() bool { return m.Ended.Latest.IsZero() }
 // Moment is a time that is known to lie between two others.
 type Moment struct{ Earliest, Latest time.Time }
 
+// MigrationLogger is a cluster whose nodes may list their atomic migrations.
+type MigrationLogger interface {
+	MigrationLog(ctx context.Context, primaries []slot.Node) ([]LoggedMigration, error)
+}
+
 // MigrationLog returns the atomic migrations that some primaries list, running or ended, whoever
 // started them. If some primaries do not tell, it returns those of the others with an error. A
 // server without atomic migration lists none.

@@ -57,11 +57,6 @@ type Watch struct {
 	Joined func(addr string)
 }
 
-// migrationLogger is a cluster whose nodes may list their atomic migrations.
-type migrationLogger interface {
-	MigrationLog(ctx context.Context, primaries []slot.Node) ([]nodes.LoggedMigration, error)
-}
-
 var _ request.BatchSink = (*Watch)(nil)
 
 // NewWatch returns a Watch. The run must Claim the slots that it moves itself.
@@ -113,7 +108,7 @@ func (w *Watch) awaitReading(ticks <-chan time.Time, loadOver <-chan struct{}) b
 
 // migrationLog returns the atomic migrations that the primaries of the last view list.
 func (w *Watch) migrationLog(ctx context.Context) ([]nodes.LoggedMigration, error) {
-	cluster, can := w.target.Cluster.(migrationLogger)
+	cluster, can := w.target.Cluster.(nodes.MigrationLogger)
 	if !can || w.history.last == nil || w.history.ownMigration { // such servers have no list
 		return nil, nil
 	}
