@@ -34,6 +34,5 @@ func (m *Metric) LengthsDiffer(runs []*results.Record) string {
 
 // coversWholeRun reports whether the metric is a mean or a percentile over the measurement.
 func (m *Metric) coversWholeRun() bool {
-	means := []string{"throughput", "achieved-rate", "iteration.rate", "cpu", "busiest.cpu", "hits"}
-	return slices.Contains(means, m.Name) || (m.latency != nil && !m.during && !m.outside)
+	return m.meanOfRun || (m.latency != nil && !m.during && !m.outside)
 }

@@ -13,7 +13,7 @@ func iterationMetrics() []*Metric {
 	counts := []*Metric{
 		{Name: "iteration.rate", Title: "iterations", Unit: gate.PerSecond, Higher: true, Help: "completed iterations per second",
 			Place: MainRow, column: "iterations_per_s", Hidden: true, follows: "achieved-rate", ofIterations: true,
-			value: iterationRate, whyNone: whyNoIteration},
+			value: iterationRate, whyNone: whyNoIteration, meanOfRun: true},
 		counting(failedIterations, Metric{Name: "iteration.failed", Title: "failed iterations", Unit: gate.Share, Help: "iterations that failed",
 			Place: MainRow, relative: true, whyNone: whyNoIteration,
 			shows: func(r *results.Record) bool { return iterationsOf(&r.Totals).Failed > 0 }}),

@@ -43,7 +43,7 @@ func (m *Metric) IsByRole() bool { return m.role != nil }
 func nodeMetrics() []*Metric {
 	all := []*Metric{{
 		Name: "busiest.cpu", Title: "CPUs of busiest node", Unit: gate.Ratio, Help: "CPUs that the busiest primary kept busy",
-		Place: MainRow, column: "busiest_cpus", Hidden: true, OnlyColumn: true, value: busiestCPU,
+		Place: MainRow, column: "busiest_cpus", Hidden: true, OnlyColumn: true, value: busiestCPU, meanOfRun: true,
 		whyNone: func(r *results.Record) string { return cmp.Or(whyPartlyIdle(r), "no node reported its CPU time") },
 		shows:   func(r *results.Record) bool { return len(r.Nodes) > 1 },
 	}}
