@@ -27,7 +27,8 @@ import (
 //	headlinehints.go       the commands that measure more
 //	headlinelegend.go      what the rows mean
 //	headlinetiles.go       the main figures, with which a page begins
-//	headlinelayout.go      the table as CSV, and as text that fits a terminal
+//	headlinesheet.go       the table as CSV
+//	headlinetext.go        the table as text, which internal/text/tablefit fits to a terminal
 
 // headline holds the table. Its rows have a cell for each head.
 type headline struct {

@@ -138,7 +138,7 @@ type commandNotes struct {
 // Mark implements bycommand.Footnotes.
 func (n commandNotes) Mark(system string, f assess.Figure) string {
 	at := slices.IndexFunc(n.table.columns, func(c *column) bool { return c.head.String() == system })
-	return cell{marks: n.table.notesOn(n.table.columns[at], f)}.printed().mark
+	return cell{marks: n.table.notesOn(n.table.columns[at], f)}.printed().Mark
 }
 
 // FewSamples implements bycommand.Footnotes.

@@ -86,8 +86,8 @@ func (h *headline) tile(r row) human.Tile {
 	}
 	remark, _, _ = strings.Cut(remark, "; ")
 	remark, _, _ = strings.Cut(remark, ","+softBreak)
-	shown := r.cells[0].printed()
-	tile := human.Tile{Value: cmp.Or(shown.text, human.None) + shown.mark, Label: strings.TrimSpace(r.title), Remark: remark}
+	shown := r.cells[0]
+	tile := human.Tile{Value: cmp.Or(shown.text, human.None) + shown.printed().Mark, Label: strings.TrimSpace(r.title), Remark: remark}
 	if r.metric == "lost-writes" && r.cells[0].figure.Value > 0 {
 		tile.Tone = human.Bad
 	}

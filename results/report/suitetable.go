@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
+	"slotbench/internal/text/tablefit"
 	"slotbench/results/compare"
 )
 
@@ -50,7 +51,7 @@ func (s *suite) table(metric string, notes *headline, view output.View) *human.T
 	}
 	add(metricTitle(metric), lists.Map(s.tests, func(t suiteTest) string { return human.Clean(t.Test) }))
 	for i, system := range s.systems {
-		add(system.title, aligned(lists.Map(s.tests, func(t suiteTest) textCell { return t.figureCell(i, metric, notes) })))
+		add(system.title, tablefit.Align(lists.Map(s.tests, func(t suiteTest) tablefit.Cell { return t.figureCell(i, metric, notes) })))
 		add("change", s.changeCells(i, metric))
 		add(intervalHead, lists.Map(s.tests, func(t suiteTest) string { return t.intervalCell(i, metric) }))
 	}
@@ -62,7 +63,7 @@ func (s *suite) table(metric string, notes *headline, view output.View) *human.T
 	add("gates", lists.Map(s.tests, func(t suiteTest) string { return t.gatesCell(metric) }))
 	width := view.Width
 	grid := fittedTests(columns, width)
-	if width > 0 && (gridWidth(grid) > width || len(grid) > len(columns[0])) {
+	if width > 0 && (tablefit.Width(grid) > width || len(grid) > len(columns[0])) {
 		grid = fittedTests(lists.Where(columns, func(column []string) bool { return column[0] != intervalHead }), width)
 	}
 	t := human.NewTable(grid[0]...)
@@ -78,12 +79,12 @@ func withShortUnits(cell string) string {
 	return strings.Replace(cell, " ops/s", "/s", 1)
 }
 
-func (t suiteTest) figureCell(system int, metric string, notes *headline) textCell {
+func (t suiteTest) figureCell(system int, metric string, notes *headline) tablefit.Cell {
 	if t.columns[system] == nil {
-		return textCell{text: "no run"}
+		return tablefit.Cell{Text: tablefit.Phrases{"no run"}}
 	}
 	shown := notes.figureCell(t.columns[system], metric).printed()
-	return textCell{text: shown.text, mark: shown.mark}
+	return tablefit.Cell{Text: shown.Text, Mark: shown.Mark}
 }
 
 // changeCells returns the changes of a system, padded so that their marks stand below each other.
@@ -127,7 +128,7 @@ func widest(texts []string) int { return slices.Max(lists.Map(texts, displaywidt
 func fittedTests(columns [][]string, width int) [][]string {
 	rooms := lists.Map(columns, widest)
 	grid := linesOf(columns, rooms)
-	for room := width; room >= leastRoom && gridWidth(grid) > width; room-- {
+	for room := width; room >= tablefit.LeastRoom && tablefit.Width(grid) > width; room-- {
 		rooms[0] = room
 		for i, column := range columns[1:] {
 			rooms[1+i] = max(room, widest(column[1:]))
@@ -147,8 +148,8 @@ func linesOf(columns [][]string, rooms []int) (lines [][]string) {
 				parts = brokenName(column[row], rooms[i])
 			}
 			for n, part := range parts {
-				if first+n == len(lines) { // a space is empty without being unknown
-					lines = append(lines, slices.Repeat([]string{" "}, len(columns)))
+				if first+n == len(lines) {
+					lines = append(lines, slices.Repeat([]string{tablefit.Blank}, len(columns)))
 				}
 				lines[first+n][i] = part
 			}
@@ -157,12 +158,12 @@ func linesOf(columns [][]string, rooms []int) (lines [][]string) {
 	return lines
 }
 
-// brokenName is like broken, but divides a name without spaces after its hyphens.
+// brokenName is like tablefit.Phrases.Wrap, but divides a name without spaces after its hyphens.
 func brokenName(name string, width int) []string {
 	if strings.Contains(name, " ") {
-		return broken(name, width)
+		return phrasesOf(name).Wrap(width)
 	}
-	lines := broken(strings.ReplaceAll(name, "-", "-"+softBreak), width)
+	lines := phrasesOf(strings.ReplaceAll(name, "-", "-"+softBreak)).Wrap(width)
 	return lists.Map(lines, func(line string) string { return strings.ReplaceAll(line, " ", "") })
 }
 

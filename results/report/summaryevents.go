@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/tablefit"
 	"slotbench/results"
 	"slotbench/results/assess"
 )
@@ -66,7 +67,7 @@ func summaryEventsSection(rec *results.Record, width int) human.Section {
 // withBrokenNames continues the first cells of a table in further rows, as far as a width requires.
 func withBrokenNames(t *human.Table, width int) *human.Table {
 	narrow := *t
-	for room := width; room >= leastRoom && !narrow.Fits(width); room-- {
+	for room := width; room >= tablefit.LeastRoom && !narrow.Fits(width); room-- {
 		narrow.Rows = nil
 		for _, row := range t.Rows {
 			names := human.Wrap(row[0], room)
