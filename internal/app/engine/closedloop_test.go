@@ -41,3 +41,21 @@ func TestAQueueMayBeInALibrary(t *testing.T) {
 		}
 	}
 }
+
+// TestLimitOfTheWorkedExample checks the example in closedloop.go.
+func TestLimitOfTheWorkedExample(t *testing.T) {
+	step := clients.Step{Connections: 50, Pipeline: 1, PerSec: 100_000}
+	for _, c := range []struct {
+		lighter clients.Step
+		want    string
+	}{
+		{lighter: clients.Step{Connections: 25, Pipeline: 1, PerSec: 96_000}, want: results.LimitedByServer},
+		{lighter: clients.Step{Connections: 25, Pipeline: 1, PerSec: 52_000}, want: results.LimitedByConnections},
+		{lighter: clients.Step{Fastest: 100 * time.Microsecond}, want: results.LimitedByServer},
+		{lighter: clients.Step{Fastest: 200 * time.Microsecond}, want: results.LimitedByEither},
+	} {
+		if got := limitOf(step, c.lighter); got != c.want {
+			t.Errorf("after %+v: got %q, want %q", c.lighter, got, c.want)
+		}
+	}
+}
