@@ -20,7 +20,7 @@ type group struct {
 
 // readGroups reads a dump, or a server that miscounts collections.
 func readGroups(r *Reading, groups []group, usedBytes uint64, live bool) *Reading {
-	s := collections{used: usedBytes}.read(r, rdb.String, live).Summary
+	s := collections{usedBytes: usedBytes}.read(r, rdb.String, live).Summary
 	visit := r.Visit()
 	for _, g := range groups {
 		for range g.keys {

@@ -9,6 +9,31 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
+// MEMORY USAGE of some servers miscounts collections: by up to 45 % of what it reports, or by 5 kB for
+// each stream. Between a dump and such a server, a change of size within that error proves nothing, and
+// is left out of the growth. The change of used_memory then serves as a witness. It allows the keys a
+// range of growth, since other memory changes too: 1 % of the dump and 10 % of the change to either
+// side, and for each server 400 kB less (the reader's own buffers) or 64 kB more.
+//
+//   - If the difference of the sizes is further from that range than a miscount explains, the dump may be
+//     of another server. There is no witness, and what was left out stays in doubt.
+//   - If the growth is within the range, it stands. A further gain of used_memory stays in doubt,
+//     as far as the sizes hint at it too or the reader's buffers do not explain it.
+//   - Otherwise the growth gets back what was left out, if the range has room for that. If it still
+//     differs from the change of used_memory by over 10 %, that change takes its place.
+//
+// A gate passes only if it also would with the growth that is in doubt. hearWitness has the cases in which
+// used_memory may have changed for another reason: freed buffers, a replica's packing, and tracking tables.
+//
+// For example, a dump has 500 hashes of 4 kB, or 2 MB. The server reports 6 kB for each, or 3 MB. It may
+// be wrong by 1.35 MB, so the difference of 1 MB is left out, and the growth is 0 at first:
+//
+//	used_memory  range
+//	    +1 kB    -419 … +85 kB       no growth: the sizes were miscounted
+//	  +390 kB    -69 … +513 kB       no growth, but 390 kB stay in doubt
+//	+1,020 kB    +498 … +1,206 kB    the growth of 1 MB is real
+//	  -900 kB    -1,410 … -726 kB    1.73 MB away from the sizes: no witness, and 1 MB stays in doubt
+
 // witness is the change of used_memory between a dump and a server that miscounts. It confirms the
 // growth of the keys' sizes, or takes its place.
 type witness struct {
