@@ -12,8 +12,17 @@
 //   - A [Traffic] is what the run sends: a workload or a recording.
 //   - An observer (observer.go) watches the measurement, and returns its part of the record.
 //
+// startingstate.go resets the keys after a search or a trial, and warms a full cache.
+// workloads/settling.go says when the hit ratio has not settled in spite of that.
+//
 // The packages below this one get what they need as arguments, and return their results.
-// Only this package writes the record.
+// Only this package writes the record. These deal with migrations and faults:
+//
+//	events        carries them out
+//	rollback      undoes them on an existing cluster
+//	foreignmoves  finds the migrations that others make
+//	writers       finds the clients whose writes a failover would lose
+//	exposure      says what open slots mean for an application
 //
 // The package writes no file and prints nothing. It never changes a setting of a
 // target. If it did not launch the target itself, it never flushes a database,

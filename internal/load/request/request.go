@@ -8,6 +8,9 @@
 // times, and the sinks read both. Messages arrive on other connections and go to
 // Receipts; a stamp in each identifies the request that sent it.
 //
+// The next step of an iteration is due at the reply to the one before (iteration.go). branch.go
+// says what a reply may decide, for the driver and for the slow start alike.
+//
 // All times are nanoseconds of one monotonic clock that starts at the origin of
 // the run. An outcome's time is 0 if the event never happened.
 package request

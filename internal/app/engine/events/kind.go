@@ -8,7 +8,12 @@
 //	             └──▶ WatchNodes: for the whole run
 //
 // A Runner exists only during the measurement. Each kind of event has one file here, kind_NAME.go,
-// and a row in plan/kinds.go. cue.go says when a step is due, and ending.go when the events end the load.
+// and a row in plan/kinds.go. Slots move through targets/nodes/migrate.go, and internal/app/engine/program
+// runs the user's own commands.
+//
+// A step is due by the clock, or when the one before it has ended (cue.go). ending.go says when the
+// events end the load. Whoever gave the order, a step is judged by the servers' roles
+// (watch/rollcall.go) and by our own writes (internal/app/engine/pauses).
 package events
 
 import (

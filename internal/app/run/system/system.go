@@ -1,6 +1,8 @@
 // Package system checks the description of a system under test, and launches it
 // or attaches to it. It also observes a system that gets no load from us. It knows
 // products only from the table in targets/products.
+//
+// With --cores, internal/base/host/divide.go chooses the CPUs, and shape.go the nodes and threads.
 package system
 
 import (
