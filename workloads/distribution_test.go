@@ -141,6 +141,19 @@ func TestScatterIsAPermutation(t *testing.T) {
 	}
 }
 
+func TestScatterHasAnInverse(t *testing.T) {
+	for _, n := range []int64{1, 2, 3, 5, 31, 32, 33, 1000, 4097, 65537, MaxKeys - 5} {
+		for seed := range uint64(3) {
+			s := newScatter(n, seed, 7)
+			for x := range uint64(min(n, 70_000)) {
+				if back := s.inverse(s.of(x)); back != x {
+					t.Fatalf("n %d seed %d: %d comes back as %d", n, seed, x, back)
+				}
+			}
+		}
+	}
+}
+
 // TestPopularityShares compares the frequencies of drawn keys with the exact
 // probabilities.
 func TestPopularityShares(t *testing.T) {

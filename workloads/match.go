@@ -1,10 +1,6 @@
 package workloads
 
-import (
-	"math/bits"
-
-	"slotbench/internal/redis/slot"
-)
+import "slotbench/internal/redis/slot"
 
 // match parses a key of the family and returns the numbers of the key and of
 // its tag. ok is false if the key is not of this family. The result is
@@ -118,32 +114,5 @@ func (p *popularity) rankOf(n int64) uint64 {
 	if p.inOrder || p.kind == uniformly || p.kind == inSequence || p.kind == byKeyRange {
 		return uint64(n)
 	}
-	return p.scatter.from(uint64(n))
-}
-
-// from returns the number that the permutation maps to y.
-func (s *scatter) from(y uint64) uint64 {
-	width := uint(bits.Len64(s.mask))
-	for {
-		for i := len(s.keys) - 1; i >= 0; i-- {
-			x := y
-			for known := s.shift; known < width; known += s.shift {
-				x = y ^ x>>s.shift
-			}
-			y = (x - s.keys[i].add) * oddInverse(s.keys[i].odd) & s.mask
-		}
-		if y < s.n {
-			return y
-		}
-	}
-}
-
-// oddInverse returns the multiplicative inverse of an odd number modulo 2^64.
-// Each step of Newton's iteration doubles the number of correct bits.
-func oddInverse(odd uint64) uint64 {
-	inverse := odd // correct in the lowest three bits
-	for range 5 {
-		inverse *= 2 - odd*inverse
-	}
-	return inverse
+	return p.scatter.inverse(uint64(n))
 }

@@ -42,19 +42,6 @@ func TestKeysAreReadBack(t *testing.T) {
 	}
 }
 
-func TestScatterIsInverted(t *testing.T) {
-	for _, n := range []int64{1, 2, 3, 5, 31, 32, 33, 1000, 65537} {
-		for seed := range uint64(3) {
-			s := newScatter(n, seed, 7)
-			for x := range uint64(n) {
-				if back := s.from(s.of(x)); back != x {
-					t.Fatalf("n %d seed %d: from(of(%d)) = %d, want the original number", n, seed, x, back)
-				}
-			}
-		}
-	}
-}
-
 // TestFitFindsTheExponent draws ranks with several exponents. The fitted
 // exponent must lie within twice its margin, and a wrong exponent must lie
 // outside.

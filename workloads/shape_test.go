@@ -117,17 +117,6 @@ func TestShapesAreValidated(t *testing.T) {
 	}
 }
 
-func TestScatterHasAnInverse(t *testing.T) {
-	for _, n := range []int64{1, 2, 3, 100, 4097, MaxKeys - 5} {
-		s := newScatter(n, 1, 2)
-		for x := range uint64(min(n, 5000)) {
-			if got := s.inverse(s.of(x)); got != x {
-				t.Fatalf("of %d numbers, %d comes back as %d", n, x, got)
-			}
-		}
-	}
-}
-
 func FuzzShapes(f *testing.F) {
 	f.Add("keys expiring elements bytes longest field slot\n3 1 2 50 - 8 77")
 	f.Fuzz(func(t *testing.T, text string) {
