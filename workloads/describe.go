@@ -171,22 +171,6 @@ func describeReception(r *request.Reception) string {
 		float64(listening)/float64(len(r.Receivers)), thing, r.Receivers[0][0], where)
 }
 
-// String returns a human-readable description of the popularity.
-func (p Popularity) String() string {
-	exponent := lists.ValueOr(p.Exponent, DefaultExponent)
-	switch p.Kind {
-	case "", Uniform:
-		return Uniform
-	case Zipf, Latest:
-		return fmt.Sprintf("%s %g", p.Kind, exponent)
-	case Hotspot:
-		return fmt.Sprintf("hotspot: %g of the keys get %g of the requests", cmp.Or(p.Data, DefaultHotData), cmp.Or(p.Requests, DefaultHotRequests))
-	case Gaussian:
-		return fmt.Sprintf("gaussian: around %.3g of the keys, standard deviation %.3g", lists.ValueOr(p.Mean, DefaultMean), cmp.Or(p.Deviation, DefaultDeviation))
-	}
-	return p.Kind
-}
-
 // spread describes in words how a family's keys share tags and slots.
 func (f *family) spread(in *Family) string {
 	switch {

@@ -199,16 +199,16 @@ func TestPopularityShares(t *testing.T) {
 
 // checkPopularity compares the frequencies of drawn keys with the probabilities
 // by rank.
-func checkPopularity(t *testing.T, name string, p *popularity, shares []float64, draws int) {
+func checkPopularity(t *testing.T, name string, p *keyPopularity, shares []float64, draws int) {
 	t.Helper()
 	r, at := newRandom(3, forRequests, 0), cursor{}
 	counts, expected := make([]int, len(shares)), make([]float64, len(shares))
-	for rank, share := range shares {
-		key := rank
-		if p.kind == byZipf || p.kind == byHotspot {
-			key = int(p.keyAtRank(uint64(rank)))
+	for key := range shares {
+		rank := key
+		if ranked, hasRanks := p.distribution.(rankedDistribution); hasRanks {
+			rank = int(ranked.rankOf(int64(key)))
 		}
-		expected[key] = share * float64(draws)
+		expected[key] = shares[rank] * float64(draws)
 	}
 	for range draws {
 		counts[p.draw(&r, &at, 0, 1)]++

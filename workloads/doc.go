@@ -24,8 +24,7 @@
 //
 // A program is a list of requests, a request a list of commands, and a command a
 // list of steps, one for each argument. The load is a program, and so is each
-// stage of the preload. A new placeholder needs a kind in program.go, a case in
-// stream_steps.go, and its name in the table of each syntax that has it.
+// stage of the preload.
 //
 // # Invariants
 //
@@ -42,4 +41,19 @@
 // Then run "go test ./workloads -rewrite"; "scripts/trials presets" runs all of them on the reference
 // or a real cluster. A placeholder is a kind in program.go, a case in stream_steps.go, and its
 // name in form.go, line_syntax.go or both.
+//
+// # Adding a key distribution
+//
+//  1. Add a row to the table Kinds in internal/load/popularity/kinds.go: the name, the
+//     parameters with their defaults and ranges, their words in reports, and an example.
+//     Validation, the help of --popularity, the line "Load:" and the CSV read that table.
+//  2. Write popularity_NAME.go, with a type that implements the interface distribution, and an
+//     init function that adds it to implementations. popularity_exponential.go is a short model.
+//  3. Add a row to the table in docs/reference/workload-keys.md, and run scripts/docs-reference.
+//
+// A parameter is a field of [Popularity], which the row names as a file does. Kinds share these
+// fields, and each has its own default and range, so use one that fits, such as exponent, mean
+// or stddev. Only if none does, add a field; it needs no other code, but its name stays for good.
+//
+// "go test ./workloads -run EveryDistribution" compares the new kind's draws with its weights.
 package workloads

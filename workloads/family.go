@@ -37,7 +37,7 @@ type family struct {
 	hashFrom, hashTo int
 	tagInOneSlot     bool // see Family.tagInOneSlot
 
-	popularity popularity
+	popularity keyPopularity
 	// keyShares returns the probability of each key, or nil if that changes during the load. It makes
 	// the table once, which takes 8 bytes a key. Callers must not change it.
 	keyShares func() []float64

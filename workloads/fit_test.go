@@ -188,34 +188,8 @@ func TestMeansMatchDraws(t *testing.T) {
 	}
 }
 
-// TestPopularitiesFit compares draws of each kind of popularity with its
-// probabilities. The tests below compare these probabilities with their
-// formulas.
-func TestPopularitiesFit(t *testing.T) {
-	const keys, draws = 3000, 300_000
-	terms := []float64{14.18, -2.917, 0.0164, -0.08082}
-	for _, p := range []Popularity{
-		{}, {Kind: Zipf}, {Kind: Hotspot}, {Kind: Exponential}, {Kind: KeyRange, Ranges: 30, Terms: terms},
-		{Kind: KeyRange, Ranges: 7, Terms: []float64{1, -0.1, 0, 0}, InOrder: true}, {Kind: Gaussian}, {Kind: Gaussian, Deviation: 0.02}, {Kind: Exponential, Percentile: 80, Fraction: 0.1, InOrder: true},
-	} {
-		c := newPopularity(p, keys, 5, 0)
-		probabilities := c.probabilities()
-		counts, expected := make([]int, keys), make([]float64, keys)
-		r := newRandom(6, forRequests, 0)
-		for range draws {
-			counts[c.draw(&r, &cursor{}, 0, 1)]++
-		}
-		for i := range expected {
-			expected[i] = probabilities[i] * draws
-		}
-		if p := chiSquareP(counts, expected); p < leastP {
-			t.Errorf("%+v: the draws do not fit the probabilities: p = %g", c.kind, p)
-		}
-	}
-}
-
 func TestExponentialHasItsPercentile(t *testing.T) {
-	c := newPopularity(Popularity{Kind: Exponential, InOrder: true}, 10_000, 1, 0)
+	c := newPopularity(Popularity{Kind: Exponential, InOrder: true}, 10_000, 1, 0).distribution.(*exponential)
 	sum, all := 0.0, 0.0
 	for i := range 1_000_000 {
 		weight := math.Exp(-float64(i) / c.scale)

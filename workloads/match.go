@@ -104,15 +104,3 @@ func readNumber(digits []byte, p *part) (n int64) {
 	}
 	return n
 }
-
-// rankOf returns the rank of a key's popularity, from 0. It is the inverse of
-// keyAtRank.
-func (p *popularity) rankOf(n int64) uint64 {
-	if p.kind == byGaussian {
-		return p.gaussian.rankOf(n)
-	}
-	if p.inOrder || p.kind == uniformly || p.kind == inSequence || p.kind == byKeyRange {
-		return uint64(n)
-	}
-	return p.scatter.inverse(uint64(n))
-}

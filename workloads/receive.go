@@ -96,12 +96,13 @@ func (w *Workload) chooseChannels(s *Subscribers, f *family, number uint64) [][]
 	receivers := make([][]string, s.Connections)
 	drawn := newPopularity(s.Popularity, f.keys, w.seed, number)
 	random := newRandom(w.seed, forReceivers, number)
+	inTurn := s.Popularity.isZero()
 	var at cursor
 	for i := range receivers {
 		taken := make(map[int64]bool, each)
 		for j := range each {
 			n := (int64(i)*each + j) % f.keys
-			if !s.Popularity.isZero() {
+			if !inTurn {
 				n = drawn.draw(&random, &at, int64(i), int64(s.Connections))
 				for taken[n] { // take the next free channel, so that the loop ends
 					n = (n + 1) % f.keys
@@ -193,10 +194,7 @@ func (s *Spec) validateSubscribers(f *Faults, at string, in *Subscribers) {
 		f.add(at+".command", "is %q; want %s, or %s for sharded channels", in.Command, request.Subscribe, request.ShardSubscribe)
 		return
 	}
-	validatePopularity(f, at+".popularity", &in.Popularity)
-	if k := in.Popularity.Kind; k == Latest || k == KeyRange {
-		f.add(at+".popularity.kind", "%q does not apply to channels; use %s, %s, %s, %s or %s", k, Uniform, Zipf, Hotspot, Exponential, Gaussian)
-	}
+	validateChannelPopularity(f, at+".popularity", &in.Popularity)
 	validateConnections(f, at, in.Connections)
 	switch {
 	case in.Nodes != "" && in.Nodes != nodesOwner && in.Nodes != nodesAny:

@@ -45,7 +45,7 @@ type sampleShard struct {
 // familyCount holds the counts of one family.
 type familyCount struct {
 	Samples int64
-	Ranked  int64     // requests whose keys were chosen by popularity
+	Ranked  int64     // requests whose keys were chosen by a popularity with fixed ranks
 	Logs    float64   // sum of the logarithms of these keys' ranks
 	Ranks   binCounts // these requests, by the rank of their key, from 1
 	Tags    sizeCount // for each request, the number of keys that share its key's hash tag
@@ -88,8 +88,9 @@ func (c *Census) Record(worker int, r *request.Request) {
 			_, size := f.tags.size(tag)
 			seen.Tags.add(int(size))
 		}
-		if p.drawsByPopularity(f) && n < f.keys {
-			rank := f.popularity.rankOf(n) + 1
+		ranked, hasRanks := f.popularity.distribution.(rankedDistribution)
+		if hasRanks && p.drawsByPopularity(f) && n < f.keys {
+			rank := ranked.rankOf(n) + 1
 			seen.Ranked++
 			seen.Logs += math.Log(float64(rank))
 			seen.Ranks[sizeBin(int(rank))]++

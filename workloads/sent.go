@@ -5,6 +5,7 @@ import (
 
 	"slotbench/internal/base/dist"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/load/popularity"
 )
 
 // Sent compares the sent requests with the workload. The numbers come from a
@@ -111,12 +112,11 @@ func (w *Workload) familySent(i int, seen *familyCount) FamilySent {
 	f := &w.families[i]
 	out := FamilySent{Name: f.name, Samples: seen.Samples, Popularity: w.spec.popularity(&w.spec.Families[i]).String()}
 	if f.hot != nil {
-		out.Popularity += " with hot keys"
+		out.Popularity += popularity.WithHotKeys
 	}
-	kind := f.popularity.kind
-	if seen.Ranked > 0 && f.keys > 1 && (kind == byZipf || kind == uniformly) {
+	if exponent, isZipf := f.popularity.zipfExponent(); isZipf && seen.Ranked > 0 && f.keys > 1 {
 		fitted, margin := fitZipf(f.keys, seen.Logs/float64(seen.Ranked), seen.Ranked)
-		out.Exponent = &ExponentSent{Asked: f.popularity.zipf.exponent, Sent: fitted, Margin: margin, Samples: seen.Ranked}
+		out.Exponent = &ExponentSent{Asked: exponent, Sent: fitted, Margin: margin, Samples: seen.Ranked}
 	}
 	probabilities := f.probabilities()
 	keyMean, keySizes := f.askedKeyBytes(probabilities)

@@ -106,7 +106,8 @@ func (t *turnover) fallByExpiry(warmup time.Duration, ratePerSec float64) (fall 
 
 // keyShares returns the popularity of each key, or nil if all count as equally popular.
 func (t *turnover) keyShares() []float64 {
-	if t.popularity.kind == uniformly || t.keys != float64(t.popularity.keys) || t.keys > maxWeighedKeys {
+	isEven := t.popularity.distribution == nil || t.popularity.isUniform()
+	if isEven || t.keys != float64(t.popularity.keys) || t.keys > maxWeighedKeys {
 		return nil
 	}
 	return t.family.hot.addTo(t.popularity.probabilities())

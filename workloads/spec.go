@@ -22,7 +22,6 @@ const (
 	MaxFieldWidth    = 20                 // largest number of digits to which a number is padded
 	MaxKeysPerCall   = 1024               // largest number of keys in one MGET or MSET
 	MaxCallBytes     = 256 << 20          // largest size of the values in one MSET
-	MaxExponent      = 100                // largest exponent of Zipf's law
 	MaxElements      = 1 << 20            // largest number of fields, members or list elements in a key
 	MaxBits          = 1 << 27            // largest size of a bitmap in bits
 	MaxUniverse      = 1 << 40            // largest number of different element names in a family
@@ -159,72 +158,6 @@ type Range struct {
 	Name  string `yaml:"name" json:"name"`
 	Count int64  `yaml:"count" json:"count"`
 }
-
-// The kinds of popularity.
-const (
-	Uniform     = "uniform"
-	Zipf        = "zipf"
-	Sequential  = "sequential"
-	Hotspot     = "hotspot"
-	Latest      = "latest"
-	KeyRange    = "key-range"
-	Exponential = "exponential"
-	Gaussian    = "gaussian"
-	// ScrambledZipf is the request distribution that YCSB calls "zipfian".
-	ScrambledZipf = "scrambled-zipf"
-)
-
-// Popularity is a distribution of requests over keys.
-type Popularity struct {
-	Kind     string   `yaml:"kind,omitempty" json:"kind,omitempty"`         // default: uniform
-	Exponent *float64 `yaml:"exponent,omitempty" json:"exponent,omitempty"` // for zipf and latest; default 0.99
-	InOrder  bool     `yaml:"in_order,omitempty" json:"in_order,omitempty"` // for zipf and hotspot: the first keys are the most popular, instead of random ones
-	Data     float64  `yaml:"data,omitempty" json:"data,omitempty"`         // for hotspot: share of the keys that are popular; default 0.2
-	Requests float64  `yaml:"requests,omitempty" json:"requests,omitempty"` // for hotspot: share of the requests for popular keys; default 0.8
-	// Exponential: the first Fraction of the keys, by rank, gets Percentile
-	// percent of the requests.
-	Percentile float64 `yaml:"percentile,omitempty" json:"percentile,omitempty"` // default 95
-	Fraction   float64 `yaml:"fraction,omitempty" json:"fraction,omitempty"`     // default 0.857
-	// Key-range: the i-th of Ranges ranges, from 1, gets requests in proportion
-	// to a·exp(b·i) + c·exp(d·i), where Terms is [a, b, c, d].
-	Ranges int64     `yaml:"key_ranges,omitempty" json:"key_ranges,omitempty"`
-	Terms  []float64 `yaml:"terms,omitempty" json:"terms,omitempty"`
-	// Gaussian: the normal distribution over the keys' numbers. Mean and
-	// Deviation are shares of the number of keys.
-	Mean      *float64 `yaml:"mean,omitempty" json:"mean,omitempty"`     // default 0.5
-	Deviation float64  `yaml:"stddev,omitempty" json:"stddev,omitempty"` // default 1/6
-}
-
-// isZero reports whether no field is set.
-func (p *Popularity) isZero() bool {
-	return p.Kind == "" && p.Exponent == nil && !p.InOrder && p.Data == 0 && p.Requests == 0 &&
-		p.Percentile == 0 && p.Fraction == 0 && p.Ranges == 0 && len(p.Terms) == 0 &&
-		p.Mean == nil && p.Deviation == 0
-}
-
-// The defaults of exponential popularity, as in YCSB: 95 % of the requests go to
-// the first 85.7 % of the data.
-const (
-	DefaultPercentile = 95
-	DefaultFraction   = 0.857
-)
-
-// The defaults of gaussian popularity, as in memtier_benchmark: the middle key
-// is the hottest, and the ends are three standard deviations away.
-const (
-	DefaultMean      = 0.5
-	DefaultDeviation = 1.0 / 6
-)
-
-// DefaultExponent is the Zipf constant of YCSB.
-const DefaultExponent = 0.99
-
-// The defaults of hotspot popularity, as in YCSB: a fifth of the data gets four
-// fifths of the requests.
-const (
-	DefaultHotData     = 0.2
-	DefaultHotRequests = 0.8
-)
 
 // Mix is one operation with its weight and arguments.
 type Mix struct {

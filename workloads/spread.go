@@ -43,72 +43,28 @@ func (c *sizeCount) spread(asked []float64) *SpreadSent {
 }
 
 // spread compares the ranks of the requested keys with the popularity. It
-// returns nil if the keys' ranks change during the load.
-func (p *popularity) spread(seen *binCounts) *SpreadSent {
-	weight := p.rankRange()
-	if weight == nil {
+// returns nil if the keys have no fixed ranks.
+func (p keyPopularity) spread(seen *binCounts) *SpreadSent {
+	ranked, hasRanks := p.distribution.(rankedDistribution)
+	if !hasRanks {
 		return nil
 	}
+	keys := uint64(p.keys)
 	asked, sum := make([]float64, sizeBins), 0.0
 	for bin := 1; bin < sizeBins; bin++ {
-		first, last := uint64(binTop(bin-1)+1), min(uint64(binTop(bin)), p.keys)
+		first, last := uint64(binTop(bin-1)+1), min(uint64(binTop(bin)), keys)
 		if bin == sizeBins-1 {
-			last = p.keys // the last bin contains all remaining ranks
+			last = keys // the last bin contains all remaining ranks
 		}
 		if first <= last {
-			asked[bin] = weight(first, last)
+			asked[bin] = ranked.weightOfRanks(first, last)
 			sum += asked[bin]
 		}
 	}
 	for bin := range asked {
 		asked[bin] /= sum
 	}
-	return seen.spread(asked, int64(p.keys))
-}
-
-// rankRange returns a function that computes the weight of the ranks from first
-// to last, counted from 1. All weights are multiplied by the same unknown
-// factor. rankRange returns nil if the keys' ranks change during the load, or
-// if a key does not tell its rank.
-func (p *popularity) rankRange() func(first, last uint64) float64 {
-	switch p.kind {
-	case byZipf:
-		return func(first, last uint64) float64 { return zipfRange(first, last, p.zipf.exponent) }
-	case uniformly:
-		return func(first, last uint64) float64 { return float64(last - first + 1) }
-	case byHotspot:
-		return func(first, last uint64) float64 {
-			hot := float64(min(last, p.hotKeys)) - float64(min(first-1, p.hotKeys))
-			cold := float64(last-first+1) - hot
-			return hot*p.hotHits/float64(p.hotKeys) + cold*(1-p.hotHits)/float64(p.keys-p.hotKeys)
-		}
-	case byExponential:
-		return func(first, last uint64) float64 {
-			return math.Exp(-float64(first-1)/p.scale) - math.Exp(-float64(last)/p.scale)
-		}
-	case byGaussian:
-		return func(first, last uint64) float64 { return p.gaussian.hottest(last) - p.gaussian.hottest(first-1) }
-	}
-	return nil
-}
-
-// zipfRange returns the sum of rank^-exponent for the ranks from first to last.
-// For high ranks, it computes an integral, whose relative error is below 1e-7
-// there.
-func zipfRange(first, last uint64, exponent float64) float64 {
-	if first <= exactRanks {
-		sum := 0.0
-		for rank := first; rank <= last; rank++ {
-			sum += rankWeight(float64(rank), exponent)
-		}
-		return sum
-	}
-	from, logRatio := math.Log(float64(first)-0.5), math.Log((float64(last)+0.5)/(float64(first)-0.5))
-	power := 1 - exponent
-	if power == 0 {
-		return logRatio
-	}
-	return math.Exp(power*from) * math.Expm1(power*logRatio) / power
+	return seen.spread(asked, p.keys)
 }
 
 // byBin returns the probability that a size falls into each bin.

@@ -101,7 +101,7 @@ type keyspace struct {
 
 // keyDraw says how a command line draws the numbers of its keys.
 type keyDraw struct {
-	popularity popularity
+	popularity keyPopularity
 	walks      bool
 	ranked     *zipf // draws the key's number itself; nil: popularity does
 	cursor     int   // index of the line's cursor for label 0; those of the other labels follow
@@ -164,18 +164,20 @@ func (s *stream) drawLineKey(d *keyDraw, label int) int64 {
 	switch {
 	case k.fixed >= 0:
 		return k.fixed
-	case s.program.counters != nil && d.popularity.kind == inSequence:
+	case s.program.counters != nil && d.popularity.isSequential():
 		return k.first + s.program.counters.next(&s.counted, label)%k.count
 	case d.walks:
 		at.next++
 		return k.first + (at.next-1)%k.count
 	case d.ranked != nil:
 		return d.ranked.draw(&s.random)
-	case d.popularity.kind == uniformly:
+	case d.popularity.isUniform():
 		return k.first + int64(s.below(uint64(k.count)))
-	case d.popularity.kind == byGaussian && s.memtier != nil:
-		return k.first + s.memtier.gaussian(&d.popularity.gaussian)%k.count
-	case s.program.blocks:
+	}
+	if g, isGaussian := d.popularity.distribution.(*gaussian); isGaussian && s.memtier != nil {
+		return k.first + s.memtier.gaussian(g)%k.count
+	}
+	if s.program.blocks {
 		return k.first + d.popularity.draw(&s.random, at, 0, 1)%k.count // the last block may be shorter
 	}
 	return k.first + d.popularity.draw(&s.random, at, s.index, s.program.streams)

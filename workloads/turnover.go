@@ -13,7 +13,7 @@ import (
 type turnover struct {
 	family     *family // for command lines, that of their keyspace
 	keys       float64
-	popularity popularity // of the reads
+	popularity keyPopularity // of the reads
 	preloaded  bool
 
 	// The number of keys that are treated so, for each request of the load.

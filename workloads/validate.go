@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -66,42 +65,6 @@ func (s *Spec) faults() *Faults {
 	s.validateIterations(f)
 	s.validateEvents(f)
 	return f
-}
-
-func validatePopularity(f *Faults, at string, p *Popularity) {
-	kinds := []string{Uniform, Zipf, ScrambledZipf, Sequential, Hotspot, Latest, KeyRange, Exponential, Gaussian}
-	if p.Kind != "" && !slices.Contains(kinds, p.Kind) {
-		f.add(at+".kind", "%q is unknown; want one of %s", p.Kind, strings.Join(kinds, ", "))
-		return
-	}
-	kind := cmp.Or(p.Kind, Uniform)
-	only := func(field string, isSet bool, kinds ...string) {
-		f.addIf(isSet && !slices.Contains(kinds, kind), at+"."+field, "has no meaning for kind %s, only for %s; leave it out or change the kind", kind, strings.Join(kinds, " and "))
-	}
-	only("exponent", p.Exponent != nil, Zipf, Latest)
-	only("in_order", p.InOrder, Zipf, Hotspot, KeyRange, Exponential)
-	only("data", p.Data != 0, Hotspot)
-	only("requests", p.Requests != 0, Hotspot)
-	only("percentile", p.Percentile != 0, Exponential)
-	only("fraction", p.Fraction != 0, Exponential)
-	only("mean", p.Mean != nil, Gaussian)
-	only("stddev", p.Deviation != 0, Gaussian)
-	only("key_ranges", p.Ranges != 0, KeyRange)
-	only("terms", len(p.Terms) > 0, KeyRange)
-	if kind == KeyRange {
-		validateKeyRange(f, at, p)
-	}
-	f.addIf(!(p.Percentile >= 0 && p.Percentile < 100), at+".percentile", "is %v; want above 0 and below 100", p.Percentile)
-	if m := lists.ValueOr(p.Mean, DefaultMean); !(m >= 0 && m <= 1) {
-		f.add(at+".mean", "is %v; want the position of the hottest key as a share of the keys, from 0 to 1", m)
-	}
-	f.addIf(!(p.Deviation >= 0 && p.Deviation <= 1), at+".stddev", "is %v; want the standard deviation as a share of the keys, above 0 and at most 1", p.Deviation)
-	f.addIf(!(p.Fraction >= 0 && p.Fraction <= 1), at+".fraction", "is %v; want the share of the keys that gets the percentile of the requests, above 0 and at most 1", p.Fraction)
-	if e := lists.ValueOr(p.Exponent, 0); !(e >= 0 && e <= MaxExponent) {
-		f.add(at+".exponent", "is %v; want a number from 0 to %d", e, MaxExponent)
-	}
-	f.addIf(!(p.Data >= 0 && p.Data <= 1), at+".data", "is %v; want the share of the keys that is hot, above 0 and at most 1", p.Data)
-	f.addIf(!(p.Requests >= 0 && p.Requests <= 1), at+".requests", "is %v; want the share of the requests that the hot keys get, above 0 and at most 1", p.Requests)
 }
 
 func validateWeight(f *Faults, at string, weight *float64) {
@@ -410,35 +373,6 @@ func validateKeySize(f *Faults, at string, in *Family, parts []part) {
 		}
 	}
 }
-
-// validateKeyRange checks the fields of key-range popularity.
-func validateKeyRange(f *Faults, at string, p *Popularity) {
-	if p.Ranges < 1 || p.Ranges > MaxKeyRanges {
-		f.add(at+".key_ranges", "is %d; want the number of ranges to divide the keys into, 1 to %d", p.Ranges, MaxKeyRanges)
-		return
-	}
-	if len(p.Terms) != 4 {
-		f.add(at+".terms", "has %d numbers; want [a, b, c, d] of a·exp(b·i) + c·exp(d·i)", len(p.Terms))
-		return
-	}
-	for _, t := range p.Terms {
-		if math.IsNaN(t) || math.Abs(t) > maxTerm {
-			f.add(at+".terms", "has %v; want numbers from %g to %g", t, -maxTerm, maxTerm)
-			return
-		}
-	}
-	first := rangeWeights(p.Terms, 1)[0] // only the first weight must be positive; the weights of the other ranges may be 0
-	f.addIf(!(first > 0) || math.IsInf(first, 1), at+".terms", "make the weight of the first range %v; want one above 0", first)
-	for _, weight := range rangeWeights(p.Terms, p.Ranges) {
-		if weight > maxWeight || math.IsNaN(weight) {
-			f.add(at+".terms", "give a range a weight of %g, the limit is %g", weight, maxWeight)
-			return
-		}
-	}
-}
-
-// maxTerm is the largest absolute value of a term of key-range.
-const maxTerm = 1e6
 
 // validateScripts checks the scripts' names and sizes.
 func (s *Spec) validateScripts(f *Faults) {

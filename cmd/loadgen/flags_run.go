@@ -10,7 +10,9 @@ import (
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/client"
+	"slotbench/internal/load/popularity"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/library"
 	"slotbench/workloads"
@@ -39,6 +41,14 @@ func registerRun(f *pflag.FlagSet, o *run.Options) {
 	registerChanges(f, o)
 }
 
+// popularityHelp returns the help of --popularity, which names every kind.
+func popularityHelp() string {
+	kinds := human.Enumerate(popularity.Names(popularity.Kinds), "or")
+	example := popularity.Named(popularity.Hotspot).Example
+	return fmt.Sprintf("`distribution` of requests over keys: %s; with parameters as in %s; "+
+		"or a Zipf exponent such as 0.99 (default: the workload's)", kinds, example)
+}
+
 // registerWorkload adds the flags that choose and change the workload.
 func registerWorkload(f *pflag.FlagSet, o *run.Options) {
 	withZeroDefaults(f, o, func(f *pflag.FlagSet) {
@@ -46,8 +56,7 @@ func registerWorkload(f *pflag.FlagSet, o *run.Options) {
 		f.Var(nonzero{(*countValue)(&o.Keys)}, "keys", "number of keys, such as 100000 or 100k (default: the workload's)")
 		f.StringVar(&o.ValueSize, "value-size", "", "`bytes` of a value, such as 100 or 64-256; or a distribution, see loadgen help workload-keys (default: the workload's)")
 		f.StringVar(&o.Ratio, "ratio", "", "ratio `SET:GET`, such as 1:9 (default: the workload's)")
-		f.StringVar(&o.Popularity, "popularity", "", "`distribution` of requests over keys: uniform, a Zipf exponent such as 0.99, "+
-			"or hotspot:data=0.01,requests=0.9 (default: the workload's)")
+		f.StringVar(&o.Popularity, "popularity", "", popularityHelp())
 		f.StringVar(&o.TTL, "ttl", "", "`time` to live that writes set, such as 60s, 1m-5m or none; not for command lines (default: the workload's)")
 		pointerFlag(f, &o.Slot, (*pflag.FlagSet).IntVar, "slot", 0, "slot for workloads that send everything to one slot (default: the workload's)")
 	})

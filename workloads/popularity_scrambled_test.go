@@ -8,22 +8,6 @@ import (
 	"slotbench/internal/base/lists"
 )
 
-// TestScrambledDrawsMatchTheirProbabilities matters because the expected shares of slots,
-// and the lives of preloaded keys, rest on these probabilities.
-func TestScrambledDrawsMatchTheirProbabilities(t *testing.T) {
-	for _, keys := range []int64{1, 2, 1024, 3001} {
-		p := newPopularity(Popularity{Kind: ScrambledZipf}, keys, 1, 0)
-		random := newRandom(1, forRequests, 0)
-		counts := make([]int64, keys)
-		for range 500_000 {
-			counts[p.draw(&random, nil, 0, 1)]++
-		}
-		if apart, byChance := Distance(counts, p.probabilities(), 1); apart > 1.1*byChance+0.001 {
-			t.Errorf("%d keys: the draws are %g from their probabilities, want about %g", keys, apart, byChance)
-		}
-	}
-}
-
 // The numbers were counted from 50 million draws of YCSB's ScrambledZipfianGenerator.
 func TestScrambledIsYCSBs(t *testing.T) {
 	p := newPopularity(Popularity{Kind: ScrambledZipf}, 10_000, 1, 0)

@@ -19,6 +19,7 @@ func TestGaussianProbabilities(t *testing.T) {
 		{Kind: Gaussian}, {Kind: Gaussian, Mean: new(0.0), Deviation: 0.01}, {Kind: Gaussian, Mean: new(1.0), Deviation: 1}, {Kind: Gaussian, Mean: new(0.3007), Deviation: 0.3},
 	} {
 		c := newPopularity(p, keys, 1, 0)
+		g := c.distribution.(*gaussian)
 		normal := distuv.Normal{Mu: lists.ValueOr(p.Mean, 0.5) * keys, Sigma: cmp.Or(p.Deviation, 1.0/6) * keys}
 		all := normal.CDF(keys) - normal.CDF(0)
 		probabilities := c.probabilities()
@@ -31,7 +32,7 @@ func TestGaussianProbabilities(t *testing.T) {
 		// descending order.
 		byRank := make([]float64, keys)
 		for n, probability := range probabilities {
-			byRank[c.rankOf(int64(n))] += probability
+			byRank[g.rankOf(int64(n))] += probability
 		}
 		sorted := slices.Clone(probabilities)
 		slices.Sort(sorted)
@@ -42,7 +43,7 @@ func TestGaussianProbabilities(t *testing.T) {
 				t.Fatalf("%+v: rank %d has probability %g, want %g", p, rank, byRank[rank], sorted[rank])
 			}
 			hottest += sorted[rank]
-			if got := c.gaussian.hottest(uint64(rank+1)) / all; math.Abs(got-hottest) > 1e-9 {
+			if got := g.hottest(uint64(rank+1)) / all; math.Abs(got-hottest) > 1e-9 {
 				t.Fatalf("%+v: the first %d ranks have a total probability of %g, want %g", p, rank+1, got, hottest)
 			}
 		}

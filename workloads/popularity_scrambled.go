@@ -7,13 +7,24 @@ import (
 	"slotbench/internal/base/hash"
 )
 
-// This file draws keys as YCSB's request distribution "zipfian" does. That is not Zipf's law
+func init() { implementations[ScrambledZipf] = implementation{build: newScrambledZipf} }
+
+// scrambledZipf draws keys as YCSB's request distribution "zipfian" does. That is not Zipf's law
 // over the keys. It draws one of ten billion ranks, whatever the number of keys, and a hash
 // folds the ranks onto the keys. So the hottest key gets 3.8 % of the requests at any size,
 // and the countless rare ranks give every key a nearly equal base load.
 //
 // The ranks come from the approximation of Gray et al. (SIGMOD 1994), and not from type
 // zipf, because results should be comparable with YCSB's. It is exact for the first two.
+type scrambledZipf struct{ keys uint64 }
+
+func newScrambledZipf(spec distributionSpec) distribution {
+	return &scrambledZipf{keys: uint64(spec.keys)}
+}
+
+func (s *scrambledZipf) draw(r *random, _ *cursor, _, _ int64) int64 {
+	return scrambledKey(scrambledRank(r.unit()), s.keys)
+}
 
 const (
 	scrambledRanks = 1e10
@@ -62,17 +73,18 @@ func scrambledKey(rank, keys uint64) int64 {
 	return int64(uint64(max(sum, -sum)) % keys)
 }
 
-// addScrambled adds the probability of each key. It follows two ranks for each key, and
+// weights returns the probability of each key. It follows two ranks for each key, and
 // spreads the rest evenly: each of those ranks has at most 1/20 of a key's base load.
-func addScrambled(probabilities []float64) {
-	keys := uint64(len(probabilities))
+func (s *scrambledZipf) weights() []float64 {
+	probabilities := make([]float64, s.keys)
 	followed := 0.0
-	for rank := range max(2*keys, 1<<16) {
+	for rank := range max(2*s.keys, 1<<16) {
 		below := scrambledBelow(rank + 1)
-		probabilities[scrambledKey(rank, keys)] += below - followed
+		probabilities[scrambledKey(rank, s.keys)] += below - followed
 		followed = below
 	}
 	for n := range probabilities {
-		probabilities[n] += (1 - followed) / float64(keys)
+		probabilities[n] += (1 - followed) / float64(s.keys)
 	}
+	return probabilities
 }

@@ -2,6 +2,38 @@ package workloads
 
 import "math"
 
+func init() { implementations[Zipf] = implementation{build: newZipfKeys} }
+
+// zipfKeys draws keys by Zipf's law: rank r, from 1, in proportion to r^-exponent.
+type zipfKeys struct {
+	ranking
+	ranks zipf
+}
+
+func newZipfKeys(spec distributionSpec) distribution {
+	return &zipfKeys{ranking: newRanking(spec), ranks: newZipf(spec.keys, spec.parameter("exponent"))}
+}
+
+func (z *zipfKeys) draw(r *random, _ *cursor, _, _ int64) int64 {
+	return z.keyAtRank(uint64(z.ranks.draw(r) - 1))
+}
+
+func (z *zipfKeys) weights() []float64 {
+	return z.weightsByKey(func(rank uint64) float64 { return rankWeight(float64(rank+1), z.ranks.exponent) })
+}
+
+func (z *zipfKeys) weightOfRanks(first, last uint64) float64 {
+	return zipfRange(first, last, z.ranks.exponent)
+}
+
+// zipfExponent returns the exponent of a popularity that follows Zipf's law. A uniform one does so with 0.
+func (p keyPopularity) zipfExponent() (exponent float64, follows bool) {
+	if z, isZipf := p.distribution.(*zipfKeys); isZipf {
+		return z.ranks.exponent, true
+	}
+	return 0, p.isUniform()
+}
+
 // zipf draws ranks 1 … n with a probability proportional to rank^-exponent, for
 // any exponent ≥ 0. It is exact, and needs constant time and a few kilobytes. A
 // table with an entry for each key would cause a cache miss at each draw.
@@ -70,3 +102,22 @@ func (z *zipf) draw(r *random) int64 {
 
 // rankWeight returns rank^-exponent.
 func rankWeight(rank, exponent float64) float64 { return math.Exp(-exponent * math.Log(rank)) }
+
+// zipfRange returns the sum of rank^-exponent for the ranks from first to last.
+// For high ranks, it computes an integral, whose relative error is below 1e-7
+// there.
+func zipfRange(first, last uint64, exponent float64) float64 {
+	if first <= exactRanks {
+		sum := 0.0
+		for rank := first; rank <= last; rank++ {
+			sum += rankWeight(float64(rank), exponent)
+		}
+		return sum
+	}
+	from, logRatio := math.Log(float64(first)-0.5), math.Log((float64(last)+0.5)/(float64(first)-0.5))
+	power := 1 - exponent
+	if power == 0 {
+		return logRatio
+	}
+	return math.Exp(power*from) * math.Expm1(power*logRatio) / power
+}

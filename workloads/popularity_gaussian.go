@@ -1,10 +1,6 @@
 package workloads
 
-import (
-	"cmp"
-
-	"slotbench/internal/base/lists"
-)
+func init() { implementations[Gaussian] = implementation{build: newGaussian} }
 
 // gaussian draws key numbers from a normal distribution that is truncated at
 // the family's first and last keys, as memtier_benchmark does with
@@ -15,22 +11,34 @@ type gaussian struct {
 	keys            int64
 }
 
-func newGaussian(p Popularity, keys int64) gaussian {
-	return gaussian{
-		mean:      lists.ValueOr(p.Mean, DefaultMean) * float64(keys),
-		deviation: cmp.Or(p.Deviation, DefaultDeviation) * float64(keys),
-		keys:      keys,
+func newGaussian(spec distributionSpec) distribution {
+	return &gaussian{
+		mean:      spec.parameter("mean") * float64(spec.keys),
+		deviation: spec.parameter("stddev") * float64(spec.keys),
+		keys:      spec.keys,
 	}
 }
 
 // draw returns the number of a key. It needs at most two tries on average,
 // because the mean lies within the family.
-func (g *gaussian) draw(r *random) int64 {
+func (g *gaussian) draw(r *random, _ *cursor, _, _ int64) int64 {
 	for {
 		if x := g.mean + r.normal()*g.deviation; x >= 0 && x < float64(g.keys) {
 			return int64(x)
 		}
 	}
+}
+
+func (g *gaussian) weights() []float64 {
+	weights := make([]float64, g.keys)
+	for key := range g.keys {
+		weights[key] = g.between(key, key)
+	}
+	return weights
+}
+
+func (g *gaussian) weightOfRanks(first, last uint64) float64 {
+	return g.hottest(last) - g.hottest(first-1)
 }
 
 // between returns the probability that the normal distribution gives a key from
