@@ -44,7 +44,7 @@ const (
 const ofA = "target=reference product=fake version=1 workload=uniform "
 
 // ofFewKeys holds the cells that say what fewKeys sends.
-const ofFewKeys = "keys=300 value_bytes=100 mix=90+%+GET,+10+%+SET " + plainClients
+const ofFewKeys = "keys=300 value_bytes=100 mix=90+%+GET,+10+%+SET popularity=uniform " + plainClients
 
 // plainClients holds the cells of clients without options.
 const plainClients = "wait_time_s=0 reconnect_every=0 fill_misses=false wait_replicas=0 driver=wire "
@@ -70,6 +70,8 @@ var truths = []truth{
 		{line: runLine, loads: closedLoops,
 			want:  "throughput_ops_per_s=1000 target_rate_ops_per_s= verdict=VALID notices=",
 			gates: "950 < throughput < 1050"},
+		{line: runLine + "--rate 400 --popularity hotspot:data=0.01,requests=0.99",
+			want: "popularity=hotspot+(1+%+of+the+keys+get+99+%)"},
 		{line: runLine + "--rate 1045 --duration 5s --arrival constant",
 			want: "verdict=SHORT-OFFERED limited_by=server"},
 		{line: runLine + "--rate 2000 --arrival constant", // the backlog grows by a second each second

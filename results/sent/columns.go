@@ -38,12 +38,13 @@ func fieldsOf(rec *results.Record, columns []string) (fields []human.Field) {
 }
 
 // SheetFields returns the columns of a load in a tables.Sheet that shows all the given runs.
-// It has a trailing column only if one of them departs from the default.
+// It has the trailing column of an option only if one of them departs from the default.
 func SheetFields(rec *results.Record, all []*results.Record) []human.Field {
 	fields := FirstFields(rec)
 	for _, t := range loadTraits {
 		isSet := func(run *results.Record) bool { return t.text(run) != "" }
-		if slices.Contains(tables.TrailingColumns(), t.column) && slices.ContainsFunc(all, isSet) {
+		isOption := t.part != Workload && slices.Contains(tables.TrailingColumns(), t.column)
+		if isOption && slices.ContainsFunc(all, isSet) {
 			fields = append(fields, human.Field{Name: t.column, Value: t.value(rec), Wave: tables.TrailingLoadWave})
 		}
 	}

@@ -17,7 +17,7 @@ func plainRun() *results.Record {
 		map[string]any{"command": "GET", "weight": 3.0},
 	}
 	return &results.Record{Name: "mine", Config: results.Config{
-		Workload: map[string]any{"operations": operations},
+		Workload: map[string]any{"operations": operations, "families": []any{map[string]any{"name": "k"}}},
 		Driver:   results.DriverWire, Keys: 200, ValueBytes: 64, Connections: 5, Pipeline: 1, RatePerSec: 700,
 	}}
 }
@@ -93,10 +93,10 @@ func TestColumns(t *testing.T) {
 	waiting.ReachableKeys = new(int64(1))
 	var got strings.Builder
 	err := output.WriteFields(&got, [][]human.Field{Fields(plainRun()), Fields(waiting), Fields(&results.Record{})})
-	const want = `pipeline,keys,value_bytes,mix,wait_time_s,reconnect_every,fill_misses,wait_replicas,driver
-1,200,64,"75 % GET, 25 % SET",0,0,false,0,wire
-1,1,64,"75 % GET, 25 % SET",1.25,30,false,0,wire
-,,,,,,,,
+	const want = `pipeline,keys,value_bytes,mix,wait_time_s,reconnect_every,fill_misses,wait_replicas,driver,popularity
+1,200,64,"75 % GET, 25 % SET",0,0,false,0,wire,uniform
+1,1,64,"75 % GET, 25 % SET",1.25,30,false,0,wire,uniform
+,,,,,,,,,
 `
 	if err != nil || got.String() != want {
 		t.Errorf("%v; got\n%swant\n%s", err, &got, want)

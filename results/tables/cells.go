@@ -123,10 +123,13 @@ const (
 // LoadColumns holds the columns that say what a run has sent. Package sent has their values.
 const LoadColumns = "pipeline keys value_bytes mix"
 
+// PopularityColumn names the key distributions of a load, with their parameters.
+const PopularityColumn = "popularity"
+
 // loadColumnsAfter holds the later columns of the load and its jobs, by the last column of a metric that precedes them.
 var loadColumnsAfter = map[string]string{
 	"detection_s":              "wait_time_s reconnect_every fill_misses wait_replicas driver",
-	"source_peak_memory_bytes": "jobs_added jobs_taken jobs_taken_per_s",
+	"source_peak_memory_bytes": "jobs_added jobs_taken jobs_taken_per_s " + PopularityColumn,
 }
 
 // TrailingColumns returns the columns with which every summary of runs ends: those of assess.Appended

@@ -96,7 +96,7 @@ func (r *Report) document(view output.View) *human.Document {
 func (r *Report) summarySection() human.Section {
 	section := human.Section{Only: human.InCSV, Table: tables.NewCapacityTable()}
 	for _, s := range r.Systems {
-		tables.PutCapacity(section.Table, s.name(), s.Capacity, s.allNotices(), append(s.loadFields(), s.verdictFields()...)...)
+		tables.PutCapacity(section.Table, s.name(), s.Capacity, s.allNotices(), s.furtherFields()...)
 	}
 	return section
 }
