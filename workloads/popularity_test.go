@@ -34,10 +34,14 @@ func TestEveryDistribution(t *testing.T) {
 
 // variantsOf returns a kind with its defaults, if it has them, and as in its example.
 func variantsOf(t *testing.T, kind popularity.Kind) (variants []Popularity) {
-	if byDefault := (Popularity{Kind: kind.Name}); faultsOfPopularity(byDefault) == nil {
+	byDefault := Popularity{Kind: kind.Name}
+	if err := faultsOfPopularity(byDefault); (err != nil) != kind.LacksDefaults {
+		t.Fatalf("LacksDefaults is %t, but the name alone has the faults: %v", kind.LacksDefaults, err)
+	}
+	if !kind.LacksDefaults {
 		variants = append(variants, byDefault)
 	}
-	if len(kind.Parameters) > 0 {
+	if len(kind.Parameters) > 0 || kind.LacksDefaults {
 		example, err := parsePopularity(kind.Example)
 		if err != nil || example.Kind != kind.Name || faultsOfPopularity(example) != nil {
 			t.Fatalf("%q is no valid example of the kind: %v, %v", kind.Example, err, faultsOfPopularity(example))
@@ -47,9 +51,6 @@ func variantsOf(t *testing.T, kind popularity.Kind) (variants []Popularity) {
 			example.InOrder = true
 			variants = append(variants, example)
 		}
-	}
-	if len(variants) == 0 {
-		t.Fatal("the kind is not valid with its defaults, and has no example")
 	}
 	return variants
 }

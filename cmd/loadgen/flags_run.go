@@ -41,12 +41,21 @@ func registerRun(f *pflag.FlagSet, o *run.Options) {
 	registerChanges(f, o)
 }
 
-// popularityHelp returns the help of --popularity, which names every kind.
-func popularityHelp() string {
-	kinds := human.Enumerate(popularity.Names(popularity.Kinds), "or")
-	example := popularity.Named(popularity.Hotspot).Example
-	return fmt.Sprintf("`distribution` of requests over keys: %s; with parameters as in %s; "+
-		"or a Zipf exponent such as 0.99 (default: the workload's)", kinds, example)
+// registerPopularity adds --popularity, whose help names every kind.
+func registerPopularity(f *pflag.FlagSet, value *string) {
+	var byName, withParameters []string
+	for _, kind := range popularity.Kinds {
+		if kind.LacksDefaults {
+			withParameters = append(withParameters, kind.Name)
+		} else {
+			byName = append(byName, kind.Name)
+		}
+	}
+	help := fmt.Sprintf("`distribution` of requests over keys: %s; a Zipf exponent such as 0.99; "+
+		"or a kind with parameters (required for %s), such as %s (default: the workload's)",
+		human.Enumerate(byName, "or"), human.Enumerate(withParameters, "and"), popularity.Named(popularity.Hotspot).Example)
+	f.StringVar(value, "popularity", "", help)
+	cli.SetChoices(f, "popularity", byName...)
 }
 
 // registerWorkload adds the flags that choose and change the workload.
@@ -56,7 +65,7 @@ func registerWorkload(f *pflag.FlagSet, o *run.Options) {
 		f.Var(nonzero{(*countValue)(&o.Keys)}, "keys", "number of keys, such as 100000 or 100k (default: the workload's)")
 		f.StringVar(&o.ValueSize, "value-size", "", "`bytes` of a value, such as 100 or 64-256; or a distribution, see loadgen help workload-keys (default: the workload's)")
 		f.StringVar(&o.Ratio, "ratio", "", "ratio `SET:GET`, such as 1:9 (default: the workload's)")
-		f.StringVar(&o.Popularity, "popularity", "", popularityHelp())
+		registerPopularity(f, &o.Popularity)
 		f.StringVar(&o.TTL, "ttl", "", "`time` to live that writes set, such as 60s, 1m-5m or none; not for command lines (default: the workload's)")
 		pointerFlag(f, &o.Slot, (*pflag.FlagSet).IntVar, "slot", 0, "slot for workloads that send everything to one slot (default: the workload's)")
 	})

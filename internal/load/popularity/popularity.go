@@ -22,6 +22,8 @@ type Kind struct {
 	// Example is the kind as --popularity takes it, with other values than the defaults.
 	// It is "" for a kind without parameters.
 	Example string
+	// LacksDefaults means that the name alone is not valid: parameters must be given.
+	LacksDefaults bool
 	// TakesOrder means that the field in_order applies, which makes the first keys the most popular.
 	TakesOrder bool
 	// OnlyKeys means that subscribers cannot choose their channels by this kind.
