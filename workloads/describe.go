@@ -113,7 +113,7 @@ func (w *Workload) requestShare(f *family) (share float64) {
 func (w *Workload) describeCommands(line func(label, format string, args ...any)) {
 	const shown = 60 // bytes of a command
 	example := func(l Line) string {
-		text := strings.Join(l.texts(), "; ")
+		text := strings.Join(l.Texts(), "; ")
 		if l.branches() {
 			text = strings.Join(lists.Map(l.Iteration, LineStep.summary), "; ")
 		}

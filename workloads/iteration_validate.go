@@ -31,7 +31,7 @@ func validateBranches(f *Faults, at string, line *Line) {
 			validateWaitStep(f, at+".wait", step, i == 0)
 			continue
 		}
-		for _, text := range (&Line{Command: step.Command, Transaction: step.Transaction}).texts() {
+		for _, text := range (&Line{Command: step.Command, Transaction: step.Transaction}).Texts() {
 			f.addError(at, checkSaved(text, saved))
 		}
 		const noSaved = "can't have a saved value; compare it in a script, which gets it as an argument"

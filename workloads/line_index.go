@@ -34,7 +34,7 @@ func (w *Workload) indexesOwnKeys(word lineWord) bool {
 	for _, stage := range append([]Stage{w.spec.mainStage()}, w.spec.Preload...) {
 		name, _ := parseKeyName(w.spec.completed(stage).Key)
 		for _, line := range stage.Send {
-			if slices.ContainsFunc(line.texts(), func(text string) bool { return w.spec.writesUnder(text, &name, prefix) }) {
+			if slices.ContainsFunc(line.Texts(), func(text string) bool { return w.spec.writesUnder(text, &name, prefix) }) {
 				return true
 			}
 		}

@@ -406,9 +406,9 @@ func isLuaFileName(source string) bool {
 func (s *Spec) callsScript(name string) bool {
 	placeholder := fmt.Sprintf("{script:%s}", name)
 	if s.Commands != nil {
-		texts := s.Commands.texts()
+		texts := s.Commands.Texts()
 		for _, stage := range s.Preload {
-			texts = append(texts, stage.texts()...)
+			texts = append(texts, stage.Texts()...)
 		}
 		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, placeholder) })
 	}
