@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/run"
+	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/workloads"
@@ -51,4 +52,12 @@ func (o *compatCommand) partsOfTest(index int) *assess.Parts {
 		return nil
 	}
 	return &o.testParts[index]
+}
+
+// printGates prints the table of a test's gates, unless they were all left to other tests.
+func (o *compatCommand) printGates(record *results.Record, path string) error {
+	if len(record.Gates) == 0 {
+		return nil
+	}
+	return o.print(record, path)
 }

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/text/live"
 	"slotbench/internal/text/output"
+	"slotbench/results/assess"
 	"slotbench/workloads"
 )
 
@@ -41,7 +42,7 @@ func (o *compatCommand) newSuite(folder string, specs []*workloads.Spec) *lineSu
 		printsEach: o.details || o.format == output.JSON,
 	}
 	for i, spec := range specs {
-		s.Tests = append(s.Tests, versus.SuiteTest{Name: versus.TestName(spec.Name), Folder: o.testFolder(i, spec)})
+		s.Tests = append(s.Tests, versus.SuiteTest{Name: assess.TestName(spec.Name), Folder: o.testFolder(i, spec)})
 	}
 	return s
 }

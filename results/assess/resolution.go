@@ -2,10 +2,12 @@ package assess
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -103,7 +105,7 @@ func downtimeRange(rec *results.Record) Range {
 			high = max(high, *e.Unavailable+2*margin)
 		default:
 			spacing := float64(len(rec.Nodes)) * e.During.Seconds / float64(e.During.Requests)
-			high = max(high, ShortestOutage.Seconds()+spacing)
+			high = max(high, ShortestOutage.Seconds()+spacing, unmetSeconds(rec, e))
 		}
 	}
 	r := between(low, high)
@@ -113,6 +115,16 @@ func downtimeRange(rec *results.Record) Range {
 		r.Kind = AtLeast
 	}
 	return r
+}
+
+// unmetSeconds returns for how long an event that no request noticed has silenced a primary with slots, in a run
+// with phases. It fell into a lull, of which the mean time between requests says nothing.
+func unmetSeconds(rec *results.Record, e results.Event) float64 {
+	hasSlots := slices.ContainsFunc(rec.Nodes, func(n results.Node) bool { return n.Addr == e.Target && n.Slots > 0 })
+	if len(rec.Phases) == 0 || !timeline.Kind(e.Kind).Has(timeline.Silences) || (!hasSlots && e.Successor == "") {
+		return 0
+	}
+	return e.Seconds
 }
 
 // PauseResolution returns by how many milliseconds the pause of a run is uncertain, or nil if it has none.

@@ -148,11 +148,43 @@ func TestAGateOfASuiteJudgesTheTestsWithItsPart(t *testing.T) {
 	if got := suiteOf(t, tests, "get: p99 < 1s").Gates; len(got) != 1 || got[0].Test != "GET" || got[0].Outcome != Held {
 		t.Errorf("got %+v", got)
 	}
+	for _, run := range tests[0].Sides[1].Runs {
+		run.Record.Name = "redis-benchmark-get_100"
+	}
+	if got := suiteOf(t, tests, "GET_100: p99 < 1s").Gates; len(got) != 1 || got[0].Outcome != Held {
+		t.Errorf("the name of a test: got %+v", got)
+	}
 	if _, err := Suite(tests, Options{Gates: gatesOf(t, "INCR: p99 < 1s")}); err == nil {
 		t.Error("a gate that no test has was accepted")
 	}
 	interrupted := append(tests, Test{Name: "INCR", Sides: []Side{{Name: "A"}, {Name: "B"}}})
 	if got := suiteOf(t, interrupted, "INCR: p99 < 1s").Gates; len(got) != 1 || got[0].Outcome != CannotTell {
 		t.Errorf("a test without runs: got %+v", got)
+	}
+}
+
+func TestAnOutageInTheLullOfAPhasePassesNoGate(t *testing.T) {
+	for slots, want := range map[int]string{16384: CannotTell, 0: Held} {
+		rec := runWith(withParts(""), func(r *results.Record) {
+			r.Nodes = []results.Node{{Addr: "a:1", Slots: slots}}
+			r.Events = []results.Event{{
+				Kind: "stop", Target: "a:1", Seconds: 1, Outcome: results.EventDone, Outage: &results.Outage{},
+				During: &results.Window{Requests: 500, Seconds: 2},
+			}}
+		})
+		if got := JudgeRun(gatesOf(t, "downtime < 500ms"), rec)[0]; got.Outcome != want {
+			t.Errorf("a node with %d slots: got %+v, want %s", slots, got, want)
+		}
+	}
+}
+
+func TestPhasesAreNotHeldAgainstALongerDuration(t *testing.T) {
+	rec := runWith(withParts(""), func(r *results.Record) {
+		r.Config.DurationSeconds = 10 // for an event
+		r.Totals.WindowSeconds = 2
+		r.Pacing = &results.Pacing{OfferedPerSec: 2000, Offered: 4000, Sent: 4000}
+	})
+	if got := JudgeRun(gatesOf(t, "calm: p99 < 5ms"), rec)[0]; got.Outcome != Held {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -25,6 +25,19 @@ func TestWhichRunsFoundLess(t *testing.T) {
 	counted := func(hits, misses int64) change {
 		return func(r *results.Record) { r.Counters = &results.Counters{Hits: &hits, Misses: &misses} }
 	}
+	sending := func(command string, requests, misses, bytes int64) change {
+		return func(r *results.Record) {
+			r.Totals.Succeeded = requests
+			r.Totals.BytesIn = requests * bytes
+			r.Operations = []results.Operation{{Name: command, Requests: requests, Misses: misses, BytesIn: requests * bytes}}
+		}
+	}
+	limited := func(usedBytes int64) change {
+		return func(r *results.Record) {
+			r.Target.Settings = map[string]string{"maxmemory": "8000000", "maxmemory-policy": "allkeys-lru"}
+			r.Nodes = []results.Node{{UsedBytes: &usedBytes}}
+		}
+	}
 	for name, c := range map[string]struct {
 		own, other []change
 		less       bool
@@ -37,6 +50,22 @@ func TestWhichRunsFoundLess(t *testing.T) {
 		"short lists":                {own: []change{finding(1), replying(50)}, other: []change{finding(1), replying(5000)}, less: true},
 		"by the servers' counters":   {own: []change{counted(0, 2000)}, other: []change{counted(2000, 0)}, less: true},
 		"servers that count unalike": {own: []change{counted(0, 1000)}, other: []change{counted(2000, 1000)}},
+		"an empty queue":             {own: []change{sending("LPOP", 9000, 8990, 6)}, other: []change{sending("LPOP", 1000, 0, 9)}, less: true},
+		"empty arrays":               {own: []change{sending("ZPOPMIN", 1000, 0, 4)}, other: []change{sending("ZPOPMIN", 1000, 0, 30)}, less: true},
+		"locks that are taken":       {own: []change{sending("SET", 1000, 900, 5)}, other: []change{sending("SET", 1000, 0, 5)}},
+		"longer INFO":                {own: []change{sending("INFO", 1000, 0, 500)}, other: []change{sending("INFO", 1000, 0, 5000)}},
+		"a small cache that is full": {own: []change{finding(0.1), limited(7_900_000)}, other: []change{finding(1)}},
+		"a limit that is far away":   {own: []change{finding(0), limited(900_000)}, other: []change{finding(1)}, less: true},
+		"empty ranges": {
+			own:   []change{func(r *results.Record) { r.Totals.Undecided = 1000 }},
+			other: []change{finding(1)},
+			less:  true,
+		},
+		"faster for its short lists": {
+			own:   []change{finding(1), sending("LRANGE", 8000, 0, 500)},
+			other: []change{finding(1), sending("LRANGE", 1000, 0, 5000)},
+			less:  true,
+		},
 		"slower": {
 			own:   []change{finding(0.1), func(r *results.Record) { r.Totals.Succeeded /= 10 }},
 			other: []change{finding(0.9)},

@@ -72,21 +72,11 @@ func runsOverview(records []*results.Record, paths []string, width int, room squ
 func runsTables(records []*results.Record, paths []string) *human.Document {
 	doc := &human.Document{Sections: []human.Section{{Table: runsTable(records).Named(human.Summary)}, runsHeadline(records, paths...).sheet()}}
 	for _, rec := range records {
-		doc.Sections = append(doc.Sections, sectionsOf(runTables(rec))...)
+		run := human.Cell{}.With("time", rec.Started).With("target", rec.Config.Target).With("labels", tables.Labels(rec.Labels))
+		for _, t := range append(runDocument(rec, Options{}).NamedTables(), overtime.NodesTable(rec.NodeSeries)) {
+			t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(run.Fields, row) })
+			doc.Sections = append(doc.Sections, human.Section{Table: t})
+		}
 	}
 	return doc
-}
-
-// runTables returns the tables of a run's report for CSV.
-func runTables(rec *results.Record) []*human.Table {
-	run := human.Cell{}.With("time", rec.Started).With("target", rec.Config.Target).With("labels", tables.Labels(rec.Labels))
-	all := append(runDocument(rec, Options{}).NamedTables(), overtime.NodesTable(rec.NodeSeries))
-	for _, t := range all {
-		t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(run.Fields, row) })
-	}
-	return all
-}
-
-func sectionsOf(all []*human.Table) []human.Section {
-	return lists.Map(all, func(t *human.Table) human.Section { return human.Section{Table: t} })
 }

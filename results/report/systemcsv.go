@@ -1,10 +1,12 @@
 package report
 
 import (
+	"io"
 	"slices"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -16,47 +18,60 @@ import (
 var passedTableNames = append([]string{"events", "nodes", "intervals"},
 	lists.Where(runTableNames, func(name string) bool { return !slices.Contains(comparisonTableNames, name) })...)
 
-// passedTables returns a table for each of these formats and each run.
-func passedTables(c *compare.Comparison) (all []*human.Table) {
+// systemColumns follow those of the run's table.
+var systemColumns = []string{"system", "system.name", "system.run"}
+
+// passedExports returns these formats, given the rows of each. Only the result can tell whether it has
+// any stalls, and no comparison should fail after its load, so a table without rows is only a header.
+func passedExports(rowsOf func(table string) [][]human.Field) []output.Export {
+	return lists.Map(passedTableNames, func(table string) output.Export {
+		return output.Export{Format: "csv-" + table, Write: func(w io.Writer) error {
+			if rows := rowsOf(table); len(rows) > 0 {
+				return output.WriteFields(w, rows)
+			}
+			return output.WriteCSV(w, [][]string{systemColumns})
+		}}
+	})
+}
+
+// passedRows returns the rows that all runs have in a table.
+func passedRows(c *compare.Comparison, table string) (rows [][]human.Field) {
+	const wave = 1 // behind the columns that the run's table has gained
 	for i, head := range sideHeads(c.Sides) {
 		side := &c.Sides[i]
 		for run, rec := range side.Records() {
-			system := []human.Field{
-				{Name: "system", Value: head.Whole(), Added: true, Wave: systemWave},
-				{Name: "system.name", Value: side.Name, Added: true, Wave: systemWave},
-				{Name: "system.run", Value: run + 1, Added: true, Wave: systemWave},
+			var system []human.Field
+			for at, value := range []any{head.Whole(), side.Name, run + 1} {
+				system = append(system, human.Field{Name: systemColumns[at], Value: value, Added: true, Wave: wave})
 			}
-			for _, t := range passedTablesOf(rec) {
-				t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(row, system) })
-				all = append(all, t)
+			for _, row := range runRows(rec, table) {
+				rows = append(rows, slices.Concat(row, system))
 			}
 		}
 	}
-	return all
+	return rows
 }
 
-// systemWave puts the columns of the system behind those that a run's table has gained.
-const systemWave = 1
-
-func passedTablesOf(rec *results.Record) []*human.Table {
+// runRows returns the rows of a run in a table.
+func runRows(rec *results.Record, table string) [][]human.Field {
 	records := []*results.Record{rec}
-	own := []*human.Table{
-		linesTable("events", recordLines(records, mergedEvents)),
-		linesTable("nodes", recordLines(records, nodesOf)),
-		linesTable("intervals", recordLines(records, intervalsOf)),
+	switch table {
+	case "events":
+		return rowsBelowHeader(recordLines(records, mergedEvents))
+	case "nodes":
+		return rowsBelowHeader(recordLines(records, nodesOf))
+	case "intervals":
+		return rowsBelowHeader(recordLines(records, intervalsOf))
 	}
-	return lists.Where(append(own, runTables(rec)...), func(t *human.Table) bool { return slices.Contains(passedTableNames, t.Name) })
+	return output.Rows(RunOutput(rec), table)
 }
 
-// linesTable returns a header and the lines below it as a table.
-func linesTable(name string, lines [][]string) *human.Table {
-	t := human.NewTable("").Named(name)
-	for _, line := range lines[1:] {
+func rowsBelowHeader(lines [][]string) [][]human.Field {
+	return lists.Map(lines[1:], func(line []string) []human.Field {
 		row := make([]human.Field, len(line))
 		for i, text := range line {
 			row[i] = human.Field{Name: lines[0][i], Value: text}
 		}
-		t.Data = append(t.Data, row)
-	}
-	return t
+		return row
+	})
 }

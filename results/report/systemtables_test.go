@@ -68,6 +68,9 @@ func TestTheTablesOfARunPassThroughAComparison(t *testing.T) {
 			t.Errorf("%s: got\n%q\nwant\n%q", format, got[1:], want)
 		}
 	}
+	if got := comparisonText(t, c, "csv-stalls"); got != "system,system.name,system.run\n" {
+		t.Errorf("a table without rows: got %q", got)
+	}
 }
 
 func TestTheFullComparisonHasEachSystemsTables(t *testing.T) {

@@ -170,12 +170,16 @@ func (g *generated) sendPhases(ctx context.Context, m *measurement, sink request
 // awaitPlannedEnd waits for the rest of a phase whose last reply came before its planned end, as at the
 // foot of a ramp. It returns the tally with that end, so that the phase's rate is over its whole length.
 func awaitPlannedEnd(ctx context.Context, t request.Tally, plannedNanos int64) request.Tally {
-	end := t.Origin + plannedNanos
-	rest := end - max(t.End, t.DrainEnd)
-	if rest <= 0 || t.Aborted != "" || await.Pause(ctx, time.Duration(rest)) != nil {
+	answered := max(t.End, t.DrainEnd)
+	rest := time.Duration(t.Origin + plannedNanos - answered)
+	if rest <= 0 || t.Aborted != "" || ctx.Err() != nil {
 		return t
 	}
-	t.End = end
+	began := time.Now()
+	if await.Pause(ctx, rest) != nil {
+		rest = min(rest, time.Since(began))
+	}
+	t.End = answered + int64(rest)
 	return t
 }
 

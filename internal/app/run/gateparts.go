@@ -28,7 +28,7 @@ func (s *Setup) Parts() (_ assess.Parts, known bool) {
 	if p.FillMisses {
 		parts.Commands = append(parts.Commands, results.FillName)
 	}
-	return parts, true
+	return parts.OfWorkload(s.Spec.Name), true
 }
 
 // checkParts returns a usage error for a gate on a part that the run will not have.

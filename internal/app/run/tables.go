@@ -24,6 +24,10 @@ func (s *Setup) WhyNoTable(format string) string {
 		return "no replica answers reads (--read-from)"
 	case table == "deliveries" && (p.Workload == nil || !p.Workload.Receives()):
 		return "the workload has no receivers"
+	case table == "iterations" && (p.Workload == nil || len(p.Workload.Iterations()) == 0):
+		return "the workload has no iteration"
+	case table == "outcomes" && (p.Workload == nil || len(p.Workload.Outcomes()) == 0):
+		return "the workload has no outcomes"
 	case table == "agents" && !s.Agents.Shared():
 		return "no agents send the load (--join, --listen)"
 	case table == "skew" && !s.System.Attached() && s.System.Nodes == 1 && !migrates:

@@ -26,8 +26,8 @@ func (h *History) judge(gates []compare.Gate) {
 		}
 		anyValid := slices.ContainsFunc(s.assessed[s.newestBatch().First:], (*assess.Assessment).IsSound)
 		for _, g := range gates {
-			isJudged := func(other Series) bool { return other.Current && hasPart(other.records, g) }
-			if !isJudged(*s) && slices.ContainsFunc(h.Series, isJudged) { // as in a suite
+			isMeant := func(other Series) bool { return other.Current && hasPart(other.records, g) && !s.succeeds(&other) }
+			if !hasPart(s.records, g) && slices.ContainsFunc(h.Series, isMeant) { // as in a suite
 				continue
 			}
 			r := s.judge(g)
@@ -50,6 +50,11 @@ func (h *History) judge(gates []compare.Gate) {
 			h.Gates = append(h.Gates, r)
 		}
 	}
+}
+
+// succeeds reports whether the series began after another one of a workload with the same name, which was then edited.
+func (s *Series) succeeds(other *Series) bool {
+	return s.records[0].Name == other.records[0].Name && s.Runs[0].Started.After(other.newest().Started)
 }
 
 // hasPart reports whether any run has the phase, command or iteration that a gate may name.

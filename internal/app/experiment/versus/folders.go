@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -174,7 +175,7 @@ func isTestOf(t compare.Test, name string) bool { return t.Name == name || workl
 // workloadOf returns the TestName of a test's first run, or "".
 func workloadOf(t compare.Test) string {
 	if i := slices.IndexFunc(t.Sides, hasRuns); i >= 0 {
-		return TestName(t.Sides[i].Runs[0].Record.Name)
+		return assess.TestName(t.Sides[i].Runs[0].Record.Name)
 	}
 	return ""
 }

@@ -7,21 +7,12 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/facets"
 	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
-
-// TestName returns the name of a workload in a table of tests. Those of redis-benchmark have the original's names.
-func TestName(workload string) string {
-	for _, program := range []string{"redis-benchmark-", "valkey-benchmark-"} {
-		if name, found := strings.CutPrefix(workload, program); found {
-			return strings.ToUpper(name)
-		}
-	}
-	return workload
-}
 
 // labels words the value of a facet for each of the parts into which it has divided some runs.
 func labels(path string, parts [][]member) []string {
@@ -36,7 +27,7 @@ func labels(path string, parts [][]member) []string {
 		value := tables.WithoutSecret(part[0].values[path])
 		switch {
 		case path == namePath:
-			return TestName(value)
+			return assess.TestName(value)
 		case inPreload(path): // such tests get numbers, as the second LPUSH of redis-benchmark does
 			return ""
 		case path == facets.Binary && value == "":
@@ -67,7 +58,7 @@ func distinctTexts(trait sent.Trait, parts [][]member) (texts []string) {
 // joinLabels returns the name of a test. If all labels are empty, it is that of a run's workload.
 func joinLabels(labels []string, rec *results.Record) string {
 	labels = lists.Where(labels, func(label string) bool { return label != "" })
-	return cmp.Or(strings.Join(labels, ", "), TestName(rec.Name))
+	return cmp.Or(strings.Join(labels, ", "), assess.TestName(rec.Name))
 }
 
 // numberSameTests is NumberSameNames for tests.

@@ -22,6 +22,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
+	"slotbench/results/overtime"
 )
 
 // Experiment describes a comparison. With one side, it only makes runs for a later
@@ -121,8 +122,8 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 			return "", fmt.Errorf("system %s: %w", e.Sides[i].Name, err)
 		}
 	}
-	if !slices.ContainsFunc(e.setups, func(s *run.Setup) bool { return s.WhyNoTable(e.Format) == "" }) {
-		return "", app.Usagef("--format %s: this comparison will have no such rows, since %s", e.Format, e.setups[0].WhyNoTable(e.Format))
+	if why := e.whyNoRows(); why != "" {
+		return "", app.Usagef("--format %s: this comparison will have no such rows, since %s", e.Format, why)
 	}
 	EqualPriority(e.Sides, e.setups)
 	name = "runs"
@@ -130,6 +131,17 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 		name = "vs"
 	}
 	return name, e.checkTurns(runner.Progress)
+}
+
+// whyNoRows says why no run will have rows in the Format, or returns "".
+func (e *Experiment) whyNoRows() string {
+	switch {
+	case e.Format == "csv-"+overtime.NodesName && e.Turns != 0:
+		return "the systems are loaded in slices: alternate whole runs, with loadgen A B --runs 10"
+	case slices.ContainsFunc(e.setups, func(s *run.Setup) bool { return s.WhyNoTable(e.Format) == "" }):
+		return ""
+	}
+	return e.setups[0].WhyNoTable(e.Format)
 }
 
 // gatesOfFirst returns the gates that judge the first of several sides too. None judges a
