@@ -122,15 +122,18 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 			return "", fmt.Errorf("system %s: %w", e.Sides[i].Name, err)
 		}
 	}
-	if why := e.whyNoRows(); why != "" {
-		return "", app.Usagef("--format %s: this comparison will have no such rows, since %s", e.Format, why)
-	}
 	EqualPriority(e.Sides, e.setups)
 	name = "runs"
 	if len(e.Sides) > 1 {
 		name = "vs"
 	}
-	return name, e.checkTurns(runner.Progress)
+	if err := e.checkTurns(runner.Progress); err != nil {
+		return name, err
+	}
+	if why := e.whyNoRows(); why != "" {
+		return "", app.Usagef("--format %s: this comparison will have no such rows, since %s", e.Format, why)
+	}
+	return name, nil
 }
 
 // whyNoRows says why no run will have rows in the Format, or returns "".
