@@ -48,12 +48,14 @@
 //     parameters with their defaults and ranges, their words in reports, and an example.
 //     Validation, the help of --popularity, the line "Load:" and the CSV read that table.
 //  2. Write popularity_NAME.go, with a type that implements the interface distribution, and an
-//     init function that adds it to implementations. popularity_exponential.go is a short model.
+//     init function that adds it to implementations. popularity_exponential.go is a short model. If
+//     the kind ranks its keys, it is a rankedDistribution. random.go has the random draws.
 //  3. Add a row to the table in docs/reference/workload-keys.md, and run scripts/docs-reference.
 //
-// A parameter is a field of [Popularity], which the row names as a file does. Kinds share these
+// A parameter is a field of [Popularity] (popularityspec.go), which the row names as a file does. Kinds share these
 // fields, and each has its own default and range, so use one that fits, such as exponent, mean
 // or stddev. Only if none does, add a field; it needs no other code, but its name stays for good.
+// A field of 0 counts as not given, unless it is a pointer, as exponent and mean are.
 //
 // "go test ./workloads -run EveryDistribution" compares the new kind's draws with its weights.
 package workloads

@@ -49,7 +49,8 @@ func (r row) fields() []human.Field {
 	}
 	server := human.Text("product", strings.ToLower(rec.Target.Product)).With("version", version)
 	command := output.Flatten(operationColumns, &r.Operation).Fields()
-	return slices.Concat(run.Fields, command, system.Fields, sent.FirstFields(rec), server.Fields, r.system.Fields, sent.TrailingFields(rec))
+	return slices.Concat(run.Fields, command, system.Fields, sent.FirstFields(rec), server.Fields, r.system.Fields,
+		tables.BehindTest(sent.TrailingFields(rec)))
 }
 
 // bounds names the columns that the table marks with ≥.

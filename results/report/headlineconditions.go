@@ -30,7 +30,7 @@ var (
 func (h *headline) conditions(room squeeze) []human.Line {
 	traits := slices.Concat(workloadTraits, []trait{clientsAndPipeline}, optionTraits, []trait{givenRateText})
 	if h.columns[0].brief {
-		traits = append([]trait{sent.Mix, sent.Keys, sent.Alive, sent.Values, clientsAndPipeline}, optionTraits...)
+		traits = append([]trait{sent.Mix, sent.Keys, sent.Alive, sent.ChosenPopularity, sent.Values, clientsAndPipeline}, optionTraits...)
 	}
 	load := "Load: " + cmp.Or(h.shared(traits...), human.None)
 	if h.all(closedLoop) && !h.isOneRun() { // whose remark says it
@@ -98,8 +98,17 @@ func (h *headline) ownRow(title string, traits []trait) row {
 	}
 	own := sent.Differing(traits, h.firstRuns()...)
 	return h.words(title, strings.ToLower(title), func(c *column) string {
-		return listed(lists.Map(own, func(describe trait) string { return describe(c.first()) }), ","+softBreak)
+		return listed(lists.Map(own, func(describe trait) string { return breakable(describe(c.first())) }), ","+softBreak)
 	})
+}
+
+// breakable lets a narrow table break a trait within its parentheses, where a key distribution has its parameters.
+func breakable(trait string) string {
+	name, parameters, has := strings.Cut(trait, " (")
+	if !has {
+		return trait
+	}
+	return name + softBreak + "(" + strings.NewReplacer(" %", " %", " ", softBreak).Replace(parameters)
 }
 
 // optionsRow returns a row with the options in which the systems' clients differ. CSV has columns for them.

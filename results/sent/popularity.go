@@ -27,6 +27,22 @@ func Popularity(rec *results.Record) string {
 	return strings.Join(texts, " and ")
 }
 
+// ChosenPopularity is Popularity if the user gave --popularity. Otherwise the name of the workload stands for it.
+func ChosenPopularity(rec *results.Record) string {
+	isGiven := slices.ContainsFunc(rec.GivenFlags(), func(f results.Flag) bool { return f.Name == "popularity" })
+	return textIf(isGiven, Popularity(rec))
+}
+
+// popularityName returns the kind of the workload's own distribution, with an exponent that it states.
+func popularityName(rec *results.Record) string {
+	fields, _ := rec.Config.Workload["popularity"].(map[string]any)
+	kind, _ := fields[popularity.KindField].(string)
+	if exponent, has := fields["exponent"]; has {
+		return fmt.Sprint(kind, " ", exponent)
+	}
+	return textIf(kind != rec.Name, kind)
+}
+
 func allDistributions(rec *results.Record) any {
 	texts, _ := distributionsOf(rec)
 	return tables.If(len(texts) > 0, strings.Join(texts, "; "))

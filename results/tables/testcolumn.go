@@ -22,8 +22,13 @@ var laterColumns = sync.OnceValue(func() []string {
 
 func followsTest(column string) bool { return slices.Contains(laterColumns(), column) }
 
-// WithTest returns a row with TestColumn. The columns of later metrics follow it, so that it keeps its place.
+// WithTest returns a row with TestColumn, which keeps its place.
 func WithTest(row []human.Field, test string) []human.Field {
+	return append(BehindTest(row), human.Field{Name: TestColumn, Value: test, Added: true, Wave: testWave})
+}
+
+// BehindTest returns a row in which the columns that are newer than TestColumn follow it.
+func BehindTest(row []human.Field) []human.Field {
 	row = slices.Clone(row)
 	for i := range row {
 		if followsTest(row[i].Name) {
@@ -31,5 +36,5 @@ func WithTest(row []human.Field, test string) []human.Field {
 			row[i].Wave = max(row[i].Wave, afterTestWave)
 		}
 	}
-	return append(row, human.Field{Name: TestColumn, Value: test, Added: true, Wave: testWave})
+	return row
 }

@@ -76,7 +76,7 @@ var Kinds = []Kind{
 				Want:    "above 0 and below 100",
 			},
 		},
-		Words:      "(%s of the keys get %s %%)",
+		Words:      "(fraction %s and percentile %s)", // the fraction gets more, since the tail is cut off
 		Example:    "exponential:fraction=0.1,percentile=80",
 		TakesOrder: true,
 	},
@@ -92,7 +92,7 @@ var Kinds = []Kind{
 			},
 			share("stddev", DefaultDeviation, "the standard deviation as a share of the keys"),
 		},
-		Words:   "(mean at %s of the keys and stddev %s)",
+		Words:   "(mean %s and stddev %s)",
 		Example: "gaussian:mean=0.9,stddev=0.02",
 	},
 }

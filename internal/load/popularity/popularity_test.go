@@ -15,8 +15,8 @@ func TestWordsForARecordedPopularity(t *testing.T) {
 		`{"kind": "zipf", "exponent": 0, "in_order": true}`:                "zipf 0 in order",
 		`{"kind": "hotspot", "data": 0.001, "requests": 0.99}`:             "hotspot (0.1 % of the keys get 99 %)",
 		`{"kind": "hotspot", "data": 1e-7, "requests": 0.07}`:              "hotspot (0.00001 % of the keys get 7 %)",
-		`{"kind": "exponential"}`:                                          "exponential (85.7 % of the keys get 95 %)",
-		`{"kind": "gaussian", "mean": 0}`:                                  "gaussian (mean at 0 % of the keys and stddev 16.6667 %)",
+		`{"kind": "exponential"}`:                                          "exponential (fraction 85.7 % and percentile 95)",
+		`{"kind": "gaussian", "mean": 0}`:                                  "gaussian (mean 0 % and stddev 16.6667 %)",
 		`{"kind": "key-range", "key_ranges": 3, "terms": [1, -0.5, 0, 0]}`: "key-range (3 ranges with the terms [1 -0.5 0 0])",
 	} {
 		var fields Fields

@@ -17,7 +17,7 @@ import (
 // labels words the value of a facet for each of the parts into which it has divided some runs.
 func labels(path string, parts [][]member) []string {
 	if !inPreload(path) && (facets.InWorkload(path) || path == "connections") {
-		for _, trait := range sent.Traits(sent.Workload | sent.Clients) {
+		for _, trait := range sent.NamingTraits(sent.Workload | sent.Clients) {
 			if texts := distinctTexts(trait, parts); texts != nil {
 				return texts
 			}
