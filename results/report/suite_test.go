@@ -66,6 +66,9 @@ func TestSuiteInEachFormat(t *testing.T) {
 	golden(t, "suite.md", write(c, FormatMarkdown).Bytes())
 	for _, format := range ComparisonOutput(c, nil, "").FilledFormats() {
 		out := write(c, format)
+		if table := strings.TrimPrefix(format, "csv-"); slices.Contains(passedTableNames, table) && len(passedRows(c.Tests[4], table)) == 0 {
+			continue // these runs have no such rows
+		}
 		if text := out.String(); !strings.Contains(text, "INLINE") || !strings.Contains(text, "LRANGE") {
 			t.Errorf("%s lacks a test:\n%s", format, text)
 		}
