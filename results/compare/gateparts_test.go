@@ -107,6 +107,16 @@ func TestGatesOnPartsThatAreMissing(t *testing.T) {
 	}
 }
 
+func TestAGateOnAPhaseThatNeverBeganNamesTheEarlyEnd(t *testing.T) {
+	rec := runWith(withParts(""), func(r *results.Record) {
+		r.Partial = "interrupted"
+		r.Phases = r.Phases[:1]
+	})
+	if got := JudgeRun(gatesOf(t, "peak: p99 < 1s"), rec)[0]; got.Outcome != CannotTell || !strings.Contains(got.Why, `ended early, before "peak"`) {
+		t.Errorf("the gate is %s: %s", got.Outcome, got.Why)
+	}
+}
+
 func TestAGateAcceptsOnlyTheErrorsOfItsPart(t *testing.T) {
 	// Ten GETs fail in the calm phase, and ten SETs in the peak. All are steps of the login.
 	rec := runWith(withParts(""), func(r *results.Record) {
