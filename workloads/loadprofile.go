@@ -92,6 +92,25 @@ func (p Profile) Before(t float64) float64 {
 	return total
 }
 
+// Until returns the first t seconds of the profile, or all of it if it is shorter. t must be above 0.
+func (p Profile) Until(t float64) Profile {
+	var pieces []piece
+	for _, q := range p.pieces {
+		left := t - q.beginsAfter
+		if left <= 0 {
+			break
+		}
+		if left < q.seconds {
+			if q.period == 0 {
+				q.to = q.rate(left)
+			}
+			q.seconds = left
+		}
+		pieces = append(pieces, q)
+	}
+	return Profile{pieces}
+}
+
 // MeanPerSec returns the mean rate.
 func (p Profile) MeanPerSec() float64 { return p.Requests() / p.Seconds() }
 

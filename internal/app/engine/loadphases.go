@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -68,15 +69,20 @@ func (e *engine) setMeanRate() error {
 	if err != nil {
 		return err
 	}
+	e.shape.rate = meanPerSec(profiles)
+	e.rec.Config.RatePerSec = e.shape.rate
+	e.rec.Config.RateFrom = fromPhases
+	return nil
+}
+
+// meanPerSec returns the mean rate of profiles that follow one another.
+func meanPerSec(profiles []workloads.Profile) float64 {
 	var requests, seconds float64
 	for _, p := range profiles {
 		requests += p.Requests()
 		seconds += p.Seconds()
 	}
-	e.shape.rate = requests / seconds
-	e.rec.Config.RatePerSec = e.shape.rate
-	e.rec.Config.RateFrom = fromPhases
-	return nil
+	return requests / seconds
 }
 
 // warmUpPhases sends the load of the warm-up phases. If there are none, it
@@ -128,7 +134,8 @@ func (e *engine) capacity() float64 {
 	return e.rec.Probe.OpsPerSec
 }
 
-// sendPhases sends the measured phases one after the other.
+// sendPhases sends the measured phases one after the other. If the load ends early, the
+// target rates are those of the part that was measured, like the throughput beside them.
 func (g *generated) sendPhases(ctx context.Context, m *measurement, sink request.Sink) (request.Tally, error) {
 	phases := g.measuredPhases()
 	profiles, err := g.profiles(phases)
@@ -157,10 +164,16 @@ func (g *generated) sendPhases(ctx context.Context, m *measurement, sink request
 		measured := m.recorder.EndPhase(tally, start)
 		measured.Name = phase.Name
 		measured.Kind = phase.Kind
+		endedEarly := ctx.Err() != nil || tally.Aborted != ""
+		if endedEarly {
+			profiles[i] = profiles[i].Until(max(measured.Totals.Window(), time.Nanosecond.Seconds()))
+		}
 		measured.TargetPerSec = profiles[i].MeanPerSec()
 		measured.LowPerSec, measured.HighPerSec = profiles[i].RangePerSec()
 		g.rec.Phases = append(g.rec.Phases, measured)
-		if ctx.Err() != nil || tally.Aborted != "" {
+		if endedEarly {
+			// A rate of 0 would mean a closed loop.
+			g.shape.rate = cmp.Or(meanPerSec(profiles[:i+1]), g.shape.rate)
 			break
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"math"
 	"os"
 	"strings"
 	"testing"
@@ -232,4 +233,36 @@ func TestAPhaseLastsItsPlannedLength(t *testing.T) {
 			t.Errorf("the second phase began after %g s", start)
 		}
 	})
+}
+
+func TestAnInterruptedRunHasTheTargetRatesOfItsMeasuredPart(t *testing.T) {
+	// The interruption comes 4 s into the second phase, after 2 s at 400 ops/s.
+	for _, c := range []struct {
+		phase      string
+		mean, high float64
+	}{
+		{phase: "steady,for=60s,rate=100", mean: 100, high: 100},
+		{phase: "ramp,for=60s,from=100,to=6100", mean: 300, high: 500},
+		{phase: "burst,for=60s,rate=100,peak=5000,every=30s,length=10s", mean: 100, high: 100},
+		{phase: "sine,for=64s,rate=300,swing=200,period=8s", mean: 300 + 200*2/math.Pi, high: 500},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			plan, d := phasedPlan(t, "steady,for=2s,rate=400", c.phase, "steady,for=9s,rate=9000")
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			d.Begins = func(load request.Load) {
+				if load.Nanos >= int64(time.Minute) {
+					time.AfterFunc(4*time.Second, interrupt)
+				}
+			}
+			rec := mustRun(t, ctx, plan)
+			near := func(got, want float64) bool { return math.Abs(got/want-1) < 0.01 }
+			if last := rec.Phases[len(rec.Phases)-1]; !near(last.TargetPerSec, c.mean) || !near(last.HighPerSec, c.high) {
+				t.Errorf("%s: a target of %g ops/s, at most %g; want %g and %g", c.phase, last.TargetPerSec, last.HighPerSec, c.mean, c.high)
+			}
+			if want := (2*400 + 4*c.mean) / 6; !near(rec.Pacing.OfferedPerSec, want) {
+				t.Errorf("%s: the run has a target of %g ops/s; want %g", c.phase, rec.Pacing.OfferedPerSec, want)
+			}
+		})
+	}
 }
