@@ -14,14 +14,25 @@ func withPopularity(rec *results.Record, kind string) {
 }
 
 func TestTheSummaryOfARunNamesAChosenDistribution(t *testing.T) {
-	rec := full()
-	withPopularity(rec, "hotspot")
-	var out strings.Builder
-	if err := Summary(&out, rec, Options{}); err != nil {
-		t.Fatal(err)
-	}
-	if text := strings.Join(strings.Fields(out.String()), " "); !strings.Contains(text, "hotspot (20 % of the keys get 80 %)") {
-		t.Errorf("got:\n%s", out.String())
+	for _, c := range []struct {
+		flag, value string
+		isNamed     bool
+	}{
+		{flag: "popularity", value: "hotspot", isNamed: true},
+		{flag: "workload", value: "shop.yaml", isNamed: true},
+		{flag: "workload", value: "shop", isNamed: false},
+	} {
+		rec := full()
+		withPopularity(rec, "hotspot")
+		rec.Name = "shop"
+		rec.Flags = []results.Flag{{Name: c.flag, Value: c.value}}
+		var out strings.Builder
+		if err := Summary(&out, rec, Options{}); err != nil {
+			t.Fatal(err)
+		}
+		if text := strings.Join(strings.Fields(out.String()), " "); strings.Contains(text, "hotspot (20 % of the keys get 80 %)") != c.isNamed {
+			t.Errorf("--%s %s gives:\n%s", c.flag, c.value, out.String())
+		}
 	}
 }
 

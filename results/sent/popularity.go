@@ -27,10 +27,14 @@ func Popularity(rec *results.Record) string {
 	return strings.Join(texts, " and ")
 }
 
-// ChosenPopularity is Popularity if the user gave --popularity. Otherwise the name of the workload stands for it.
+// ChosenPopularity is Popularity if the user chose it, with --popularity or in a workload file.
+// The name of a preset stands for its own.
 func ChosenPopularity(rec *results.Record) string {
-	isGiven := slices.ContainsFunc(rec.GivenFlags(), func(f results.Flag) bool { return f.Name == "popularity" })
-	return textIf(isGiven, Popularity(rec))
+	chooses := func(f results.Flag) bool {
+		isFile := (f.Name == "workload" || f.Name == "w") && f.Value != rec.Name
+		return isFile || f.Name == "popularity"
+	}
+	return textIf(slices.ContainsFunc(rec.GivenFlags(), chooses), Popularity(rec))
 }
 
 // popularityName returns the kind of the workload's own distribution, with an exponent that it states.
@@ -56,7 +60,7 @@ func distributionsOf(rec *results.Record) (texts []string, isStated bool) {
 		if len(fields) == 0 {
 			fields, _ = rec.Config.Workload["popularity"].(map[string]any)
 		}
-		isStated = isStated || len(fields) > 0
+		isStated = isStated || len(fields) > 0 || user["hot"] != nil
 		text := popularity.Fields(fields).String()
 		if user["hot"] != nil {
 			text += popularity.WithHotKeys

@@ -23,6 +23,7 @@ func TestPopularity(t *testing.T) {
 			line:     "zipf 0.99 and sequential",
 			column:   "zipf 0.99; sequential",
 		},
+		"a table": {workload: `{"families": [{"hot": "a table"}]}`, line: "uniform with hot keys", column: "uniform with hot keys"},
 		"many": {
 			workload: `{"families": [{}, {"hot": "a table"}, {"popularity": {"kind": "latest"}}]}`,
 			line:     "3 key distributions",
