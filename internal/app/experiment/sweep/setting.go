@@ -48,6 +48,9 @@ func ParseSetting(text string) (Setting, error) {
 	if _, ofServer := s.ServerOption(); ofServer && strings.Contains(list, emptyValue) {
 		s.Values = lists.Map(s.Values, func(value string) string { return cmp.Or(value, emptyValue) })
 	}
+	if s.Name == "popularity" {
+		s.Values = joinParameters(s.Values)
+	}
 	switch {
 	case len(s.Values) < 2:
 		return s, errors.New("want two values or more, separated by commas")
@@ -66,6 +69,19 @@ func ParseSetting(text string) (Setting, error) {
 		}
 	}
 	return s, nil
+}
+
+// joinParameters puts the parameters of key distributions together again, which the commas in
+// hotspot:data=0.01,requests=0.9 have divided. No distribution has = without a colon.
+func joinParameters(parts []string) (values []string) {
+	for _, part := range parts {
+		if len(values) > 0 && strings.Contains(part, "=") && !strings.Contains(part, ":") {
+			values[len(values)-1] += "," + part
+		} else {
+			values = append(values, part)
+		}
+	}
+	return values
 }
 
 // ServerOption returns the name of the setting as the servers know it, and false
@@ -124,15 +140,19 @@ func (s Setting) countsWorkers() bool {
 // at names some values of the setting: "pipeline 16".
 func (s Setting) at(values string) string { return s.Name + " " + values }
 
-// longestLabel is the length from which a value, such as a script, would leave a table no room for figures.
-const longestLabel = 24
+const (
+	// longestLabel is the length beyond which a value, such as a script, would leave a table no room for figures.
+	longestLabel = 32
+	// cutLabel is the length to which such a value is cut.
+	cutLabel = 24
+)
 
 // label returns a value as tables show it. A long one is cut off, and gets its number among the values.
 func (s Setting) label(value string) string {
 	if utf8.RuneCountInString(value) <= longestLabel {
 		return value
 	}
-	return fmt.Sprintf("[%d] %.*s…", slices.Index(s.Values, value)+1, longestLabel-len("[1] ")-1, value)
+	return fmt.Sprintf("[%d] %.*s…", slices.Index(s.Values, value)+1, cutLabel-len("[1] ")-1, value)
 }
 
 // longLabels returns a line with the whole of each value that label cuts off.

@@ -1,6 +1,10 @@
 package sweep
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+)
 
 func TestLongValuesGetShortLabels(t *testing.T) {
 	script := `EVAL "return redis.call('GET', KEYS[1])" 1 {key}`
@@ -10,5 +14,18 @@ func TestLongValuesGetShortLabels(t *testing.T) {
 	}
 	if got := s.longLabels(); len(got) != 1 || got[0] != "[2] command "+script {
 		t.Errorf("got the legend %q", got)
+	}
+}
+
+func TestDistributionsKeepTheirParameters(t *testing.T) {
+	want := []string{"hotspot:data=0.01,requests=0.9", "0.99", "hotspot:data=0.001,requests=0.99", "uniform"}
+	for _, list := range []string{strings.Join(want, ","), `"` + strings.Join(want, `","`) + `"`} {
+		s, err := ParseSetting("popularity=" + list)
+		if err != nil || !slices.Equal(s.Values, want) {
+			t.Errorf("%s: got %q, %v", list, s.Values, err)
+		}
+		if cut := s.longLabels(); len(cut) > 0 {
+			t.Errorf("tables cut off %q", cut)
+		}
 	}
 }
