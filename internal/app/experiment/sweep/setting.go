@@ -75,8 +75,9 @@ func ParseSetting(text string) (Setting, error) {
 // hotspot:data=0.01,requests=0.9 have divided. No distribution has = without a colon.
 func joinParameters(parts []string) (values []string) {
 	for _, part := range parts {
-		if len(values) > 0 && strings.Contains(part, "=") && !strings.Contains(part, ":") {
-			values[len(values)-1] += "," + part
+		isParameter := strings.Contains(part, "=") && !strings.Contains(part, ":")
+		if last := len(values) - 1; isParameter && last >= 0 && strings.Contains(values[last], ":") {
+			values[last] += "," + part
 		} else {
 			values = append(values, part)
 		}

@@ -29,3 +29,10 @@ func TestDistributionsKeepTheirParameters(t *testing.T) {
 		}
 	}
 }
+
+func TestAParameterWithoutItsColonStaysAValue(t *testing.T) {
+	// The error of --popularity then names it, and shows the syntax.
+	if s, err := ParseSetting("popularity=zipf,exponent=1.2"); err != nil || len(s.Values) != 2 {
+		t.Errorf("got %q, %v", s.Values, err)
+	}
+}
