@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -15,7 +17,7 @@ import (
 	"slotbench/results"
 )
 
-// Each folder in testdata/releases holds records that the release of that commit has written,
+// These folders in testdata/releases hold records that the release of that commit has written,
 // without their counts by slot and their certificates:
 //
 //	night       a default run, with a migration and two gates
@@ -145,5 +147,47 @@ func TestASweepKeepsItsIdentity(t *testing.T) {
 	s := simulate(t, plain, "sweep --vary pipeline=1,4 --runs 1 --keys 100 --rate 100 --duration 100ms --turns 0").exits(exitOK)
 	if err := json.Unmarshal(testkit.ReadFile(t, filepath.Join(s.out, "sweep.json")), &journal); err != nil || journal.Identity != "11584087efc326b56c1c9e9e" {
 		t.Errorf("identity %q, %v", journal.Identity, err)
+	}
+}
+
+// numberedReleases have a whole record of a default run in testdata/releases. Beside it lies
+// printed.csv, the summary that the release itself has printed for it.
+var numberedReleases = []string{"0.13.0", "0.14.0", "0.15.0"}
+
+func TestRecordsOfNumberedReleasesOpenWhole(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	columns := func(text []byte) map[string]string {
+		rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+		if err != nil || len(rows) != 2 {
+			t.Fatalf("want a header and a row, got %v:\n%s", err, text)
+		}
+		byName := map[string]string{}
+		for i, name := range rows[0] {
+			byName[name] = rows[1][i]
+		}
+		return byName
+	}
+	for _, release := range numberedReleases {
+		dir := filepath.Join("testdata/releases", release, "night")
+		report := func(format string) []byte {
+			var stdout, stderr bytes.Buffer
+			if exit := execute([]string{"report", "--format", format, dir}, &stdout, &stderr); exit != exitOK || stdout.Len() == 0 {
+				t.Fatalf("%s as %s: exit %d:\n%s", release, format, exit, &stderr)
+			}
+			return stdout.Bytes()
+		}
+		for _, format := range []string{"table", "markdown", "html", "json"} {
+			report(format)
+		}
+		then := columns(testkit.ReadFile(t, filepath.Join(dir, "printed.csv")))
+		now := columns(report("csv-summary"))
+		for _, name := range []string{
+			"time", "requests", "throughput_ops_per_s", "p50_us", "p99_us", "migration_s", "moved_slots", "skew_ratio", "memory_bytes", "verdict", "gates",
+		} {
+			if then[name] == "" || now[name] != then[name] {
+				t.Errorf("%s: %s is %q, but the release has printed %q", release, name, now[name], then[name])
+			}
+		}
 	}
 }
