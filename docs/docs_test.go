@@ -14,8 +14,6 @@ var (
 	linkTarget  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	headingText = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
-
-	upgradeHeading = regexp.MustCompile(`(?m)^## To ([\d.]+), from `)
 )
 
 func TestPagesHaveTitles(t *testing.T) {
@@ -72,21 +70,17 @@ func TestRelativeLinksExist(t *testing.T) {
 	}
 }
 
-// TestChangelogHasEveryRelease takes the releases from the page of upgrade steps, whose first
-// section is that of the source's version.
-func TestChangelogHasEveryRelease(t *testing.T) {
+func TestChangelogSumsUpEachRelease(t *testing.T) {
 	const maxLines = 15
-	changelog := read(t, "../CHANGELOG.md")
-	releases := upgradeHeading.FindAllStringSubmatch(Find("upgrading").Text, -1)
-	if len(releases) == 0 {
-		t.Fatal("upgrading.md names no release")
+	sections := strings.Split(read(t, "../CHANGELOG.md"), "\n## ")[1:]
+	if len(sections) == 0 {
+		t.Fatal("CHANGELOG.md names no release")
 	}
-	for _, release := range releases {
-		_, rest, found := strings.Cut(changelog, "\n## "+release[1]+"\n")
-		section, _, _ := strings.Cut(rest, "\n## ")
-		lines := len(strings.Split(strings.TrimSpace(section), "\n"))
-		if !found || lines > maxLines {
-			t.Errorf("CHANGELOG.md needs a section %s of at most %d lines", release[1], maxLines)
+	for _, section := range sections {
+		release, rest, _ := strings.Cut(section, "\n")
+		news, _, _ := strings.Cut(rest, "\n### Upgrade steps\n")
+		if lines := len(strings.Split(strings.TrimSpace(news), "\n")); lines > maxLines {
+			t.Errorf("CHANGELOG.md has %d lines on what %s brings, want at most %d", lines, release, maxLines)
 		}
 	}
 }

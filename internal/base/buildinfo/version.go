@@ -9,7 +9,7 @@ import (
 
 // sourceVersion is the version of this source. CONTRIBUTING.md says when to
 // raise it. scripts/package reads this line.
-const sourceVersion = "0.15.0"
+const sourceVersion = "0.16.0"
 
 // stamped is the version that scripts/package passes to the linker. It is "" in
 // programs that "go build" or "go install" made.

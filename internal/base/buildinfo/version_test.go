@@ -36,14 +36,13 @@ func TestVersionOfABuild(t *testing.T) {
 	}
 }
 
-func TestTheUpgradeStepsLeadToThisVersion(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/upgrading.md")
+func TestTheChangelogBeginsWithThisVersion(t *testing.T) {
+	page, err := os.ReadFile("../../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, sections, _ := strings.Cut(string(page), "\n## ")
-	heading, _, _ := strings.Cut(sections, "\n")
-	if want := "To " + sourceVersion + ", from "; !strings.HasPrefix(heading, want) {
-		t.Errorf("the first section of upgrading.md is %q, want one that begins with %q", heading, want)
+	if heading, _, _ := strings.Cut(sections, "\n"); heading != sourceVersion {
+		t.Errorf("the first section of CHANGELOG.md is %q, want %q", heading, sourceVersion)
 	}
 }
