@@ -225,7 +225,7 @@ func (m *mover) finishMove(ctx context.Context, u *unfinished, move targets.Move
 	if _, err := m.drain(ctx, again); err != nil {
 		return err
 	}
-	if err := awaitEpochs(ctx, m.nodes, []targets.Move{move}); err != nil { // a replica that takes over has a new epoch
+	if err := awaitEpochs(ctx, m.nodes, move); err != nil { // a replica that takes over has a new epoch
 		return err
 	}
 	clear(m.runIDs) // a restart before this attempt does not matter to it

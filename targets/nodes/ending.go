@@ -17,7 +17,7 @@ type side struct {
 
 func (d side) id() string { return d.view.Myself }
 
-func (d side) epoch() uint64 { return d.view.Statuses[d.id()].Epoch }
+func (d side) epoch() uint64 { return d.view.OwnEpoch() }
 
 func (d side) claims(s slot.Slot) bool { return d.view.Claims(s) }
 

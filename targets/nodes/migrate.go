@@ -29,9 +29,10 @@ import (
 // The destination begins to import before the source begins to migrate. It
 // therefore never sends clients back to the source. The destination becomes the
 // owner before the source gives up the slot. It then serves the slot at once.
-// Its new epoch is higher than all others, so that the other nodes accept it as
-// the owner by gossip, even if they receive no command. In the opposite order,
-// there would be a moment without an owner.
+// Its new epoch is higher than all that it has heard of, the source's included
+// (epochs.go), so that the other nodes accept it as the owner by gossip, even if
+// they receive no command. In the opposite order, there would be a moment
+// without an owner.
 //
 // The slots of one pair of nodes move one after the other, whatever the order of moves.
 // Small slots take each arrow together (grouping.go), and several sources may work
@@ -194,13 +195,10 @@ func (m *mover) newLane() *mover {
 	return lane
 }
 
-// prepare waits for the sources' epochs, and reads their run ids, how many slots
+// prepare reads the sources' run ids, how many slots
 // the nodes own, and how large the slots are. It returns an error if a key is
 // too large to move.
 func (m *mover) prepare(ctx context.Context, moves []targets.Move) error {
-	if err := awaitEpochs(ctx, m.nodes, moves); err != nil {
-		return err
-	}
 	topology, err := m.all.Topology(ctx)
 	if err != nil {
 		return err

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
-	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -185,51 +184,4 @@ func (m *mover) leaveSlot(ctx context.Context, s slot.Slot, leaving side, third,
 		return fmt.Errorf("%w to %s, and keys that had arrived at %s cannot follow: %w", errTaken, m.all.Name(third), holder.Addr(), err)
 	}
 	return holder.setSlot(ctx, s, "STABLE")
-}
-
-// epochLimit is the longest wait until a node has received another node's
-// epoch. Nodes exchange messages at least twice per node timeout.
-const epochLimit = 20 * time.Second
-
-// awaitEpochs waits until the destinations of moves have received the current
-// epochs of their sources. In Redis Cluster, the claim with the highest epoch
-// decides who owns a slot.
-//
-// A node that takes a slot sets its own epoch above all epochs that it has
-// received. The source may have a newer epoch, because it has just taken slots.
-// Its claim to the moved slot would then win, and the slot would return to it.
-func awaitEpochs(ctx context.Context, nodes []node, moves []targets.Move) error {
-	known := map[[2]int]bool{}
-	for _, move := range moves {
-		pair := [2]int{move.From, move.To}
-		if known[pair] {
-			continue
-		}
-		known[pair] = true
-		from, to := nodes[move.From], nodes[move.To]
-		if gossips, err := to.gossips(ctx); err != nil || !gossips {
-			return err
-		}
-		if err := settle(ctx, epochLimit, func(ctx context.Context) error {
-			views, err := fanout.Map(ctx, []node{from, to}, fanout.NoTimeout, func(ctx context.Context, _ int, n node) (View, error) { return n.view(ctx) })
-			if err != nil {
-				return fanout.First(err)
-			}
-			own, seen := views[0], views[1]
-			if epoch := own.Statuses[from.ID].Epoch; seen.Statuses[from.ID].Epoch < epoch {
-				return fmt.Errorf("migrate: %s has not heard yet that %s is at epoch %d", to.Addr(), from.Addr(), epoch)
-			}
-			return nil
-		}); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// gossips reports whether a node exchanges gossip messages with others. Without
-// gossip, a slot cannot return to a node by itself.
-func (n node) gossips(ctx context.Context) (bool, error) {
-	info, err := n.reader().ClusterInfo(ctx)
-	return info.Int("cluster_stats_messages_received") > 0, err
 }

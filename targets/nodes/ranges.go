@@ -182,6 +182,11 @@ func (r *rangeMigration) moveAll(ctx context.Context, moves []targets.Move) (mov
 			return moved, fmt.Errorf("migration ended before slots %v: %w", batch.Ranges, err)
 		}
 		r.all.plainMover(r.nodes, r.how).awaitOthers(ctx, batch.Moves)
+		if goesByEpochs(r.by) {
+			if err := awaitEpochs(ctx, r.nodes, batch.Moves[0]); err != nil {
+				return moved, err
+			}
+		}
 		done, err := r.move(ctx, batch)
 		moved = append(moved, done...)
 		if err != nil {
@@ -189,6 +194,16 @@ func (r *rangeMigration) moveAll(ctx context.Context, moves []targets.Move) (mov
 		}
 	}
 	return moved, nil
+}
+
+// goesByEpochs reports whether gossip decides who owns the slots that a mover has moved. Dragonfly
+// has no gossip, although its CLUSTER INFO always counts one message.
+func goesByEpochs(by RangeMover) bool {
+	switch by.(type) {
+	case redisMover, valkeyMover:
+		return true
+	}
+	return false
 }
 
 // move moves one batch.

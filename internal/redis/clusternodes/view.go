@@ -133,6 +133,17 @@ func (v View) OwnerEvenIfFailed(s slot.Slot) string {
 // Claims reports whether the node that was asked says that it owns a slot.
 func (v View) Claims(s slot.Slot) bool { return v.Myself != "" && v.Owner(s) == v.Myself }
 
+// OwnEpoch returns the configuration epoch of the node that was asked.
+func (v View) OwnEpoch() uint64 { return v.Statuses[v.Myself].Epoch }
+
+// Reaches reports whether the node knows a server, and does not suspect that it has failed.
+func (v View) Reaches(id string) bool {
+	status, known := v.Statuses[id]
+	return known && !slices.ContainsFunc(status.Flags, func(flag string) bool {
+		return flag == "fail" || flag == "fail?" || flag == "handshake" || flag == "noaddr"
+	})
+}
+
 // HasSlots reports whether any slot has an owner. None has for a node that has left its cluster.
 func (v View) HasSlots() bool {
 	return slices.ContainsFunc(slices.Concat(v.Primaries, v.Failed), func(p Primary) bool { return len(p.Owned) > 0 })
