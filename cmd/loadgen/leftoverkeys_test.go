@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/testkit"
 )
 
-// TestRefusedMigrationKeepsLeftovers has leftovers in two slots. The slots that move before the refusal must return.
+// TestRefusedMigrationKeepsLeftovers has leftovers in two of the slots that are to move.
 func TestRefusedMigrationKeepsLeftovers(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -31,7 +31,7 @@ func TestRefusedMigrationKeepsLeftovers(t *testing.T) {
 			t.Errorf("the destination holds %q, want its two leftovers", held)
 		}
 		if owners := c[0].Text("CLUSTER", "NODES"); !strings.Contains(owners, " 0-8000\n") {
-			t.Errorf("the slots have not returned: %s", owners)
+			t.Errorf("slots have moved: %s", owners)
 		}
 	})
 }

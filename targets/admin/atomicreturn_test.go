@@ -25,6 +25,7 @@ type returningPair struct {
 	back     time.Time // when the link returns
 	moves    []string
 	mayEvict bool // some migration was allowed to
+	losing   bool // the next migration loses keys
 }
 
 func (c *returningPair) Topology(context.Context) (*slot.Topology, error) {
@@ -69,7 +70,27 @@ func (c *returningPair) Migrate(_ context.Context, moves []targets.Move, how tar
 		c.moves = append(c.moves, fmt.Sprint(m.Slot, how.Strategy))
 		moved = append(moved, targets.Moved{Move: m})
 	}
+	if c.losing {
+		c.losing = false
+		return moved, fmt.Errorf("keys were lost%w", nodes.LostKeysError{})
+	}
 	return moved, nil
+}
+
+// After a loss, all slots are at home, and a second look finds nothing to do.
+func TestRollbackReportsLostKeys(t *testing.T) {
+	for _, atomic := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &returningPair{owners: slot.Even(slot.DefaultCount, []slot.Node{{ID: "a"}, {ID: "b"}}), losing: true}
+			c.owners.SetOwner(1, 1)
+			changes := &RunChanges{Schema: ChangesSchema}
+			changes.Moving(map[slot.Slot]SlotChange{1: {Home: "a", At: "b", Atomic: atomic}})
+			o := RollBack(t.Context(), c, changes)
+			if len(o.Stuck) != 1 || !strings.Contains(o.Stuck[0], "keys were lost") || c.owners.Owner(1) != 0 {
+				t.Errorf("atomic %t: stuck %q, and the slot is at node %d", atomic, o.Stuck, c.owners.Owner(1))
+			}
+		})
+	}
 }
 
 func TestSlotsReturnAsTheyMoved(t *testing.T) {

@@ -263,6 +263,9 @@ func (b *Balancer) moveBy(ctx context.Context, s *Step, strategy targets.Strateg
 				Slots: SlotRanges{{First: m.Slot, Last: m.Slot}}, Keys: m.Keys, Bytes: m.Bytes, Seconds: m.Took.Seconds()}))
 		},
 	})
+	for _, n := range b.nodes.TakeEmptied() {
+		b.notify(n)
+	}
 	open := b.leftOpen(context.WithoutCancel(ctx), s, err)
 	ordered := slices.DeleteFunc(slices.Clone(s.Moves), func(m targets.Move) bool { return !unconfirmed[m.Slot] })
 	if len(ordered) > 0 && (open != nil || b.mayHaveArrived(context.WithoutCancel(ctx), ordered)) {

@@ -42,6 +42,8 @@ type RunChanges struct {
 	Elections map[string]time.Time `json:"elections,omitempty"`
 	// Standalone is the server that holds the changes, if no cluster or Sentinel names it.
 	Standalone *targets.Identity `json:"standalone,omitempty"`
+	// KeptPrefix is the prefix of keys that the run has written and does not remove. It is not stored.
+	KeptPrefix string `json:"-"`
 }
 
 // ServerBefore describes a server before a run or a rebalancing.

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // recall passes on to a cluster, if it has a use for them, the servers from
@@ -57,28 +59,46 @@ func leftovers(ctx context.Context, cluster targets.Cluster, c *RunChanges, memb
 			errs = append(errs, errors.New(v.name(id)+" is not known as a primary yet"))
 			continue
 		}
-		errs = append(errs, markHeld(ctx, cluster, i, foreign[id], found))
+		counts, err := countHeld(ctx, cluster, i, foreign[id])
+		errs = append(errs, err)
+		for j, keys := range counts {
+			if keys > 0 {
+				found[foreign[id][j]] = true
+			}
+		}
 	}
 	return found, errors.Join(errs...)
 }
 
-// markHeld marks the slots of which a node holds keys in any database.
-func markHeld(ctx context.Context, cluster targets.Cluster, node int, slots []slot.Slot, held map[slot.Slot]bool) error {
-	type counter = func(context.Context, int, []slot.Slot) ([]int64, error)
-	counters := []counter{cluster.CountKeys}
-	if several, has := cluster.(targets.DatabaseCounter); has {
-		counters = append(counters, several.CountInOtherDatabases)
+// countHeld returns the keys that a node holds in each of the slots, in all databases. With an
+// error, it returns those that it could count.
+func countHeld(ctx context.Context, cluster targets.Cluster, node int, slots []slot.Slot) ([]int64, error) {
+	counts, err := cluster.CountKeys(ctx, node, slots)
+	several, has := cluster.(targets.DatabaseCounter)
+	if err != nil || !has {
+		return counts, err
 	}
-	for _, count := range counters {
-		counts, err := count(ctx, node, slots)
+	more, err := several.CountInOtherDatabases(ctx, node, slots)
+	for i, keys := range more {
+		counts[i] += keys
+	}
+	return counts, err
+}
+
+// CheckLeftovers returns an error if a destination already holds keys in a slot that is to move there.
+// Call it before the moves are logged: a rollback takes such keys for those of an interrupted move,
+// and would make them readable again.
+func CheckLeftovers(ctx context.Context, cluster targets.Cluster, moves []targets.Move, strategy targets.Strategy) error {
+	refuser, can := cluster.(nodes.LeftoverRefuser)
+	if !can {
+		return nil
+	}
+	byDestination := lists.GroupBy(moves, func(m targets.Move) int { return m.To })
+	return fanout.First(fanout.Each(ctx, byDestination, fanout.NoTimeout, func(ctx context.Context, _ int, moves []targets.Move) error {
+		counts, err := countHeld(ctx, cluster, moves[0].To, lists.Map(moves, func(m targets.Move) slot.Slot { return m.Slot }))
 		if err != nil {
 			return err
 		}
-		for i, keys := range counts {
-			if keys > 0 {
-				held[slots[i]] = true
-			}
-		}
-	}
-	return nil
+		return refuser.RefuseLeftovers(ctx, moves, counts, strategy)
+	}))
 }

@@ -78,7 +78,7 @@ func (b *Balancer) closeSlots(ctx context.Context, left LeftOpen) error {
 	}
 	recall(b.nodes, left.Servers, left.Steps[0].Time)
 	switch err := b.nodes.CloseSlots(ctx, open, left.Steps[0].MayEvict); {
-	case errors.Is(err, nodes.ErrEvicted) && !errors.Is(err, nodes.ErrLeftOpen):
+	case (hasEvicted(err) || HasLostKeys(err)) && !errors.Is(err, nodes.ErrLeftOpen):
 		return err
 	case hasOnlyOverwritten(err):
 		b.options.Say("warning: " + err.Error())

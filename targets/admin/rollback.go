@@ -29,7 +29,7 @@ const (
 // Outcome is the result of undoing changes.
 type Outcome struct {
 	Left  *RunChanges // changes that are not undone yet
-	Stuck []string    // why those changes remain
+	Stuck []string    // why those changes remain, and which keys were lost
 	Kept  []string    // changes that others made in the meantime; they are kept
 
 	KeyByKey []targets.Moved // the slots that did not return atomically
@@ -86,6 +86,9 @@ func rollBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEv
 			}
 			var done int
 			done, errs = r.carryOut(ctx, p)
+			for _, err := range lists.Where(errs, HasLostKeys) {
+				r.losses = append(r.losses, err.Error())
+			}
 			if done > 0 {
 				progress = time.Now()
 			}
@@ -97,7 +100,7 @@ func rollBack(ctx context.Context, cluster targets.Cluster, c *RunChanges, mayEv
 		_ = await.Pause(ctx, retryPause) // the loop checks whether ctx has ended
 	}
 	o := r.outcome(&left, p)
-	for _, err := range errs {
+	for _, err := range slices.DeleteFunc(errs, HasLostKeys) { // those are there already
 		o.Stuck = append(o.Stuck, err.Error())
 	}
 	if len(o.Stuck) == 0 {
@@ -120,7 +123,7 @@ func hasEvicted(err error) bool { return errors.Is(err, nodes.ErrEvicted) }
 
 // hasOnlyOverwritten reports whether slots were closed, with strings that the user must be told of.
 func hasOnlyOverwritten(err error) bool {
-	return errors.Is(err, nodes.ErrOverwritten) && !errors.Is(err, nodes.ErrLeftOpen) && !hasEvicted(err)
+	return errors.Is(err, nodes.ErrOverwritten) && !errors.Is(err, nodes.ErrLeftOpen) && !hasEvicted(err) && !HasLostKeys(err)
 }
 
 // UndoCommands undoes the user's commands in reverse order. Undo commands that
@@ -183,6 +186,7 @@ type rollback struct {
 
 	mayEvict    bool
 	overwritten []string // what closing has reported with nodes.ErrOverwritten
+	losses      []string // the errors of slots that have lost their keys; the other slots still return
 
 	atomicFailures []error // of attempts to return slots atomically
 	keyByKey       []targets.Moved
@@ -190,7 +194,18 @@ type rollback struct {
 
 // outcome returns the result of a rollback whose last plan was p.
 func (r *rollback) outcome(left *RunChanges, p plan) Outcome {
-	return Outcome{Left: left, Stuck: p.stuck, Kept: append(p.theirs, r.overwritten...), KeyByKey: r.keyByKey, Notices: r.departures()}
+	return Outcome{
+		Left: left, Stuck: append(r.losses, p.stuck...), Kept: append(p.theirs, r.overwritten...),
+		KeyByKey: r.keyByKey, Notices: append(r.departures(), TakeEmptied(r.cluster)...),
+	}
+}
+
+// migration returns the options with which slots move back. No load runs meanwhile, so the keys of
+// the run stay as they are, unless the nodes evict them.
+func (r *rollback) migration(strategy targets.Strategy) targets.Migration {
+	return targets.Migration{
+		Strategy: strategy, KeepPrimary: true, MayEvict: r.mayEvict, OwnPrefix: cmp.Or(r.changes.Prefix, r.changes.KeptPrefix),
+	}
 }
 
 // carryOut executes a plan. It returns the number of steps that succeeded.
@@ -281,13 +296,13 @@ func (r *rollback) move(ctx context.Context, moves []move) (done int, err error)
 func (r *rollback) moveByDefault(ctx context.Context, list []targets.Move) (done int, err error) {
 	var errs []error
 	for failures := 0; len(list) > 0 && failures < maxFailures && ctx.Err() == nil; {
-		moved, err := r.cluster.Migrate(ctx, list, targets.Migration{KeepPrimary: true, MayEvict: r.mayEvict})
+		moved, err := r.cluster.Migrate(ctx, list, r.migration(""))
 		done += len(moved)
 		r.keyByKey = append(r.keyByKey, moved...)
 		if err == nil {
 			break
 		}
-		if hasEvicted(err) {
+		if hasEvicted(err) || HasLostKeys(err) {
 			return done, err
 		}
 		errs = append(errs, err)

@@ -55,7 +55,7 @@ func (b *Balancer) moveAtomically(ctx context.Context, s Step) ([]targets.Moved,
 	}
 	moved, err := b.moveBy(ctx, &s, targets.Atomic)
 	switch {
-	case b.chosen || len(moved) > 0 || errors.Is(err, ErrSlotsOpen) || errors.Is(err, nodes.ErrEvicted):
+	case b.chosen || len(moved) > 0 || errors.Is(err, ErrSlotsOpen) || hasEvicted(err) || HasLostKeys(err):
 		return moved, err
 	case errors.Is(err, nodes.ErrNoPrimaryAuth):
 		b.notify(atomicRefused.New("Slots move key by key, because the nodes cannot log in to each other. For atomic moves, set primaryauth (masterauth) on all nodes."))

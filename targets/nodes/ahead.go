@@ -31,6 +31,7 @@ type arrangement struct {
 	ownSlots slot.Count
 	ports    map[[2]int]int
 	sources  map[int]sourceTraits
+	onBus    map[int]busTraits
 }
 
 // arrangementLasts is the age at which the lasting checks are made again.
@@ -79,6 +80,9 @@ func (n *Nodes) arrange(ctx context.Context, moves []targets.Move, wanted target
 		return nil, err
 	}
 	a.ports = m.ports
+	if a.onBus, err = busTraitsOf(ctx, m.nodes, moves); err != nil {
+		return nil, err
+	}
 	a.sources = map[int]sourceTraits{}
 	for _, b := range batches(moves) {
 		a.sources[b.From] = m.nodes[b.From].sourceTraits(ctx)

@@ -113,11 +113,18 @@ func (n *Nodes) checkRules(ctx context.Context, nodes []node, moves []targets.Mo
 
 func (n node) missingKeyByKey(ctx context.Context) ([]string, error) {
 	answers, queued, err := n.queueAndDiscard(ctx, movingProbes)
+	if err != nil {
+		return nil, err
+	}
 	rules := commandRules(answers)
 	if !queued && slices.Equal(rules, []string{"+asking"}) {
-		return nil, nil // earlier releases accept this user, and only the repair of a broken MIGRATE sends ASKING
+		rules = nil // only the repair of a broken MIGRATE sends ASKING
 	}
-	return rules, err
+	if slices.Contains(rules, "+discard") { // the client is still in the transaction
+		return rules, nil
+	}
+	forMarks, err := n.missingToClearMarks(ctx)
+	return append(rules, forMarks...), err
 }
 
 // missingForKeys returns the rule that a node's ACL lacks for moving the first keys of slots.

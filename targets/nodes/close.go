@@ -137,7 +137,7 @@ func (m *mover) takeStep(ctx context.Context, u *unfinished, source, destination
 	case leaveToThird:
 		return true, m.leaveSlot(ctx, s, other, thirdNode(s, owner, other), owner.id())
 	case finishMove:
-		return false, m.finishMove(ctx, u, move)
+		return false, m.finishMove(ctx, u, move, other.keys)
 	case closeOther:
 		return false, m.nodes[other.node].setSlot(ctx, s, "STABLE")
 	case closeOwner:
@@ -194,9 +194,10 @@ func (m *mover) claimant(ctx context.Context, s slot.Slot, listed View) (_ View,
 	return View{}, false
 }
 
-// tellOwner tells the other side who owns a slot. A node that imports a slot
+// tellOwner tells the other side who owns a slot. A Redis node that imports a slot
 // ignores what gossip says of it. If the source is replaced in that time, the
-// node considers the cluster down and accepts no keys.
+// node considers the cluster down and accepts no keys. Valkey follows the gossip
+// since 8.0, so it only hears the same a little sooner.
 func (m *mover) tellOwner(ctx context.Context, s slot.Slot, owner, other side) error {
 	if rival := other.view.Owner(s); rival != "" && rival != other.id() {
 		view, err := m.all.viewOf(ctx, rival)
@@ -210,9 +211,20 @@ func (m *mover) tellOwner(ctx context.Context, s slot.Slot, owner, other side) e
 // finishMove opens a slot again, moves its remaining keys, and hands it over. Of
 // a key that is on both nodes it keeps the owner's value, which is the one that
 // clients read. checkDuplicates stops it where that would lose data.
-func (m *mover) finishMove(ctx context.Context, u *unfinished, move targets.Move) error {
-	again := []*movingSlot{{Move: move, replace: true}}
-	defer func() { u.keys += again[0].keys }()
+// arrived is the number of keys that the destination has already.
+func (m *mover) finishMove(ctx context.Context, u *unfinished, move targets.Move, arrived int64) error {
+	again := []*movingSlot{{Move: move, replace: true, keys: arrived}}
+	defer func() { u.keys += again[0].keys - arrived }()
+	destination, err := m.guardAnew(ctx, move)
+	if err != nil {
+		return err
+	}
+	// Until the slot is open again, clients create keys that have left. So the bus comes first only if it must.
+	if destination.takesImports {
+		if err := m.guard.prepareToFinish(ctx, move); err != nil {
+			return err
+		}
+	}
 	if _, err := m.open(ctx, again); err != nil {
 		return err
 	}
@@ -225,12 +237,26 @@ func (m *mover) finishMove(ctx context.Context, u *unfinished, move targets.Move
 	if _, err := m.drain(ctx, again); err != nil {
 		return err
 	}
-	if err := awaitEpochs(ctx, m.nodes, move); err != nil { // a replica that takes over has a new epoch
+	if !destination.takesImports {
+		if err := m.guard.prepareToFinish(ctx, move); err != nil {
+			return err
+		}
+	}
+	if err := m.guard.beginPair(ctx, move, nil); err != nil {
 		return err
 	}
 	clear(m.runIDs) // a restart before this attempt does not matter to it
-	_, err := m.handOver(ctx, []targets.Move{move})
+	_, err = m.handOver(ctx, again)
 	return err
+}
+
+// guardAnew gives the mover the guard for one move, since any node may have been replaced. It returns
+// the traits of the destination.
+func (m *mover) guardAnew(ctx context.Context, move targets.Move) (destination busTraits, err error) {
+	if destination, err = m.nodes[move.To].busTraits(ctx); err == nil {
+		m.guard, err = m.all.newBusGuard(ctx, m.nodes, move.To, map[int]busTraits{move.To: destination})
+	}
+	return destination, err
 }
 
 // findOwner deals with a slot that neither side claims. If a third node claims
@@ -282,6 +308,13 @@ func (m *mover) findOwner(ctx context.Context, u *unfinished, source, destinatio
 		move.From = destination.node
 	}
 	m.awaitOthers(ctx, []targets.Move{move})
+	traits, err := m.guardAnew(ctx, move)
+	if err == nil && traits.keepsMarks { // the other side may have claimed the slot until a moment ago
+		err = m.guard.awaitClaims(ctx, move)
+	}
+	if err != nil {
+		return false, err
+	}
 	if _, err := m.nodes[chosen].setSlots(ctx, []targets.Move{move}, "NODE", m.nodes[chosen].ID); err != nil {
 		return false, err
 	}
@@ -314,7 +347,8 @@ func (n *Nodes) CloseSlots(ctx context.Context, open []Transit, mayEvict bool) e
 			all = append(all, &unfinished{movingSlot: p, source: t.From, destination: t.To})
 		}
 	}
-	return errors.Join(m.close(ctx, all, func() {}), m.intakes.evictions(ctx), m.overwrites())
+	lostBefore := n.CheckArrivals(ctx) // closing would give such slots an owner again
+	return errors.Join(lostBefore, m.close(ctx, all, func() {}), n.CheckArrivals(ctx), m.intakes.evictions(ctx), m.overwrites())
 }
 
 // closeLanes ends the moves that lanes have left open after a failure, and adds the outcome
@@ -332,7 +366,7 @@ func closeLanes(ctx context.Context, lanes []*mover, failure error) (err error) 
 	m.since = m.timing.Started
 	m.how.Pace = nil
 	m.how.Share = 0
-	clear(m.owned) // releaseLastSlot then asks the node
+	clear(m.owned) // release then asks the node
 	var all []*unfinished
 	var failed *unfinished
 	for _, lane := range lanes {

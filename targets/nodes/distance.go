@@ -72,8 +72,8 @@ func Batches(keys, bytes int64, roundTrip time.Duration) (fewest, most int64) {
 	return max(of(mostWork), keys/targets.DefaultBatch), of(leastWork)
 }
 
-// The round trips that open a slot and hand it over. Replicas, further databases and the wait for
-// gossip add some; TestMoverKeepsItsName lists the usual ones.
+// The round trips that open a slot and hand it over. Replicas, further databases and slots that
+// may be marked (marks.go) add some; TestMoverKeepsItsName lists the usual ones.
 const (
 	fewestFixedTrips = 9
 	mostFixedTrips   = 24

@@ -3,15 +3,10 @@ package nodes
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"slotbench/internal/base/fanout"
 	"slotbench/targets"
 )
-
-// busLimit is the longest wait for messages of the cluster bus. It is longer than the default node
-// timeout, after which a server that cannot be reached is known as such.
-const busLimit = 20 * time.Second
 
 // awaitEpochs waits until a destination that takes a slot is sure to have a higher epoch than the
 // source. In Redis Cluster, the claim with the highest epoch decides who owns a slot.
@@ -23,9 +18,6 @@ const busLimit = 20 * time.Second
 // If two primaries have the same epoch, one of them raises it when it notices. So the source must
 // not share its epoch, and the destination must know the highest, or it would choose that too.
 func awaitEpochs(ctx context.Context, nodes []node, move targets.Move) error {
-	if gossips, err := nodes[move.To].gossips(ctx); err != nil || !gossips {
-		return err
-	}
 	return settle(ctx, busLimit, func(ctx context.Context) error {
 		views, err := fanout.Map(ctx, nodes, fanout.NoTimeout, func(ctx context.Context, i int, n node) (View, error) {
 			if i == move.From || i == move.To {
@@ -60,7 +52,7 @@ func checkEpochs(nodes []node, views []View, move targets.Move) error {
 		highestKnown = max(highestKnown, status.Epoch)
 	}
 	notHeard := func(other node, epoch uint64) error {
-		return fmt.Errorf("migrate: %s has not heard yet that %s is at epoch %d", to.Addr(), other.Addr(), epoch)
+		return fmt.Errorf("%s has not heard yet that %s is at epoch %d", to.Addr(), other.Addr(), epoch)
 	}
 	if destination.Statuses[from.ID].Epoch < source.OwnEpoch() {
 		return notHeard(from, source.OwnEpoch())
@@ -70,21 +62,11 @@ func checkEpochs(nodes []node, views []View, move targets.Move) error {
 			continue
 		}
 		if view.OwnEpoch() == source.OwnEpoch() && source.Reaches(view.Myself) {
-			return fmt.Errorf("migrate: %s and %s are both at epoch %d", from.Addr(), nodes[i].Addr(), source.OwnEpoch())
+			return fmt.Errorf("%s and %s are both at epoch %d", from.Addr(), nodes[i].Addr(), source.OwnEpoch())
 		}
 		if view.OwnEpoch() > highestKnown && destination.Reaches(view.Myself) {
 			return notHeard(nodes[i], view.OwnEpoch())
 		}
 	}
 	return nil
-}
-
-// gossips reports whether a node exchanges gossip messages with others. Without
-// gossip, a slot cannot return to a node by itself.
-func (n node) gossips(ctx context.Context) (bool, error) {
-	info, err := n.reader().ClusterInfo(ctx)
-	if err != nil && lacksCommand(err) {
-		return false, nil
-	}
-	return info.Int("cluster_stats_messages_received") > 0, err
 }

@@ -96,12 +96,15 @@ func (m *mover) nextGroup(moves []targets.Move) (_ []targets.Move, work int64) {
 	if m.sources[first.From].holdsSetSlot && !(m.nodes[first.From].unreplicated && m.nodes[first.To].unreplicated) {
 		most = min(most, max(1, m.groups.despiteHolds[[2]int{first.From, first.To}]))
 	}
-	if m.how.KeepPrimary { // see releaseLastSlot
+	if m.how.KeepPrimary { // see release
 		most = min(most, m.owned[first.From]-1)
 	}
 	work = slotWork + m.sizes[first.Slot].MemoryBytes
 	n := 1
 	for ; n < most && moves[n].From == first.From && moves[n].To == first.To; n++ {
+		if m.guard.mayBeMarked(moves[n].Slot) != m.guard.mayBeMarked(first.Slot) {
+			break
+		}
 		size := m.sizes[moves[n].Slot].MemoryBytes
 		if size < 0 || work+slotWork+size > m.groups.work {
 			break

@@ -3,10 +3,12 @@ package nodes
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -22,7 +24,8 @@ const noReplicas = "NOREPLICAS"
 // The source deletes what it still has of a slot as soon as it hears of the new
 // owner. So handOver first counts the keys at the source, and then checks that
 // the source still has the slots open, which keeps clients from adding keys.
-func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int, err error) {
+func (m *mover) handOver(ctx context.Context, moving []*movingSlot) (failed int, err error) {
+	moves := lists.Map(moving, func(p *movingSlot) targets.Move { return p.Move })
 	from, to := m.nodes[moves[0].From], m.nodes[moves[0].To]
 	left, err := m.countBoth(ctx, moves)
 	if err != nil {
@@ -46,7 +49,7 @@ func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int,
 		}
 	}
 	m.takeover = time.Now()
-	undo, err := m.releaseLastSlot(ctx, moves[0])
+	undo, err := m.release(ctx, moves)
 	if err != nil {
 		return 0, err
 	}
@@ -55,6 +58,9 @@ func (m *mover) handOver(ctx context.Context, moves []targets.Move) (failed int,
 			undo()
 		}
 		return failed, err
+	}
+	for _, p := range moving {
+		m.all.arrivals.note(p.Move, p.keys)
 	}
 	m.owned[moves[0].From] -= len(moves)
 	m.owned[moves[0].To] += len(moves)
@@ -93,7 +99,6 @@ func (m *mover) count(ctx context.Context, n node, moves []targets.Move) ([]int6
 // slots.
 func (m *mover) announce(ctx context.Context, moves []targets.Move) (failed int, err error) {
 	tell := func(n node) (failed int, err error) {
-		m.awaitClaims(ctx, n, moves)
 		failed, err = n.setSlots(ctx, moves, "NODE", m.nodes[moves[0].To].ID)
 		if err != nil && !isRefusal(err, noReplicas) && !n.isReplica(ctx) {
 			return failed, err
@@ -130,45 +135,60 @@ func (n node) isReplica(ctx context.Context) bool {
 	return err == nil && view.IsReplica()
 }
 
-// releaseLastSlot makes a node give up its last slot before the destination
-// takes it. It does so only if the node must stay a primary. When a primary
-// loses its last slot to another node, it becomes a replica of that node
-// (cluster-allow-replica-migration), and so do its own replicas. A node that
-// has already given up the slot has none to lose.
+// release makes a source give up slots before the destination takes them, in the two cases that
+// need that order. The source has no keys left in them. For a moment, no node serves them.
 //
-// The node has no keys left in the slot at that time. For a moment, no node
-// serves the slot, until the destination becomes its owner.
+//   - It is the last slot of a node that must stay a primary. When a primary loses its last slot to
+//     another node, it becomes a replica of that node (cluster-allow-replica-migration), and so do
+//     its own replicas. A node that has already given up the slot has none to lose.
+//   - The destination may have marked the slots (marks.go), so the source's last claims must arrive
+//     before it takes them. Such a source stays a primary in any case: as a replica, it would
+//     leave the slots without an owner at all nodes.
 //
-// If the destination does not take the slot, the caller must call undo, which
-// returns the slot to the node.
-func (m *mover) releaseLastSlot(ctx context.Context, move targets.Move) (undo func(), err error) {
-	nothing := func() {}
-	from := m.nodes[move.From]
-	if !m.how.KeepPrimary || m.owned[move.From] > 1 {
-		return nothing, nil
+// If the destination does not take the slots, the caller must call undo, which
+// returns them to the node.
+func (m *mover) release(ctx context.Context, moves []targets.Move) (undo func(), err error) {
+	undo = func() {}
+	first := moves[0]
+	from := m.nodes[first.From]
+	marked := m.guard.mayBeMarked(first.Slot)
+	if !marked && (!m.how.KeepPrimary || m.owned[first.From] > 1) {
+		return undo, nil
 	}
 	view, err := from.view(ctx)
 	if err != nil {
-		return nothing, err
+		return undo, err
 	}
-	if !isLast(view, move.Slot) {
-		return nothing, nil
+	switch {
+	case areLast(view, moves):
+		undo, err = m.giveUpLast(ctx, from, view, moves)
+	case marked:
+		_, err = from.setSlots(ctx, moves, "NODE", m.nodes[first.To].ID) // after a failure, close finds them without an owner
+	}
+	if err == nil && marked {
+		err = m.guard.awaitClaims(ctx, first)
+	}
+	return undo, err
+}
+
+// giveUpLast makes a node and its replicas give up the node's last slots.
+func (m *mover) giveUpLast(ctx context.Context, from node, view View, moves []targets.Move) (undo func(), err error) {
+	withSlots := func(subcommand string) []any {
+		return append([]any{"CLUSTER", subcommand}, lists.Map(moves, func(move targets.Move) any { return int(move.Slot) })...)
 	}
 	for _, replica := range view.Replicas {
 		if replica.Of == from.ID {
-			_, _ = m.all.Ask(ctx, replica.Node, "CLUSTER", "DELSLOTS", int(move.Slot)) // if the replica does not answer, it gets the change later by gossip
+			_, _ = m.all.Ask(ctx, replica.Node, withSlots("DELSLOTS")...) // if the replica does not answer, it gets the change later by gossip
 		}
 	}
-	if _, err := from.do(ctx, "CLUSTER", "DELSLOTS", int(move.Slot)); err != nil {
-		return nothing, err
-	}
+	_, err = from.do(ctx, withSlots("DELSLOTS")...)
 	return func() {
-		_, _ = from.do(context.WithoutCancel(ctx), "CLUSTER", "ADDSLOTS", int(move.Slot)) // if this fails, close finds the slot without an owner
-	}, nil
+		_, _ = from.do(context.WithoutCancel(ctx), withSlots("ADDSLOTS")...) // if this fails, close finds the slots without an owner
+	}, err
 }
 
-// isLast reports whether s is the only slot of the node that returned view.
-func isLast(view View, s slot.Slot) bool {
+// areLast reports whether the slots of moves are the only ones of the node that returned view.
+func areLast(view View, moves []targets.Move) bool {
 	own, _ := view.Primary(view.Myself)
-	return len(own.Owned) == 1 && own.Owned[0] == slot.Range{First: s, Last: s}
+	return slices.Equal(own.Owned, slot.Ranges(Batch{Moves: moves}.slots()))
 }

@@ -19,7 +19,7 @@ import (
 //     epoch, one raises it again later, perhaps as a source. Each new epoch also voids the
 //     election of a replica that is under way.
 //
-// A single destination raises its epoch once, and its sources never do.
+// A single destination raises its epoch once. If its sources do (marks.go), that is before any slot opens.
 
 // lanesOf divides moves into lists that may run at the same time.
 func lanesOf(moves []targets.Move, parallel bool) (lanes [][]targets.Move) {

@@ -30,7 +30,7 @@ import (
 // therefore never sends clients back to the source. The destination becomes the
 // owner before the source gives up the slot. It then serves the slot at once.
 // Its new epoch is higher than all that it has heard of, the source's included
-// (epochs.go), so that the other nodes accept it as the owner by gossip, even if
+// (busguard.go), so that the other nodes accept it as the owner by gossip, even if
 // they receive no command. In the opposite order, there would be a moment
 // without an owner.
 //
@@ -54,15 +54,21 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 	m := n.plainMover(n.all(), how)
 	m.ports = a.ports
 	m.sources = a.sources
+	moves = byPair(moves)
 	if err := m.prepare(ctx, moves); err != nil {
 		return nil, err
 	}
-	work := lanesOf(byPair(moves), how.Parallel)
+	if m.guard, err = n.guardMoves(ctx, m.nodes, moves, a.onBus); err != nil {
+		return nil, err
+	}
+	work := lanesOf(moves, how.Parallel)
 	m.shared.turns = make(chan struct{}, m.lanesAtOnce(len(work)))
 	lanes := lists.Map(work, func([]targets.Move) *mover { return m.newLane() })
 	err = runLanes(ctx, len(lanes), func(ctx context.Context, i int) error { return lanes[i].moveLane(ctx, work[i]) })
 	if err != nil && !isDiscarded(ctx, how) {
-		err = closeLanes(context.WithoutCancel(ctx), lanes, err)
+		closing := context.WithoutCancel(ctx)
+		lost := n.CheckArrivals(closing) // first, since closing would give such slots an owner again
+		err = errors.Join(closeLanes(closing, lanes, err), lost)
 	}
 	var evicted error
 	for _, lane := range lanes {
@@ -75,7 +81,10 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 	if _, err := checkEmptied(ctx, m.nodes, moved, n.countEverywhere); err != nil {
 		return moved, err
 	}
-	return moved, settle(ctx, settleLimit, func(ctx context.Context) error { return checkAgreed(ctx, m.nodes, moved) })
+	if err := settle(ctx, settleLimit, func(ctx context.Context) error { return checkAgreed(ctx, m.nodes, moved) }); err != nil {
+		return moved, err
+	}
+	return moved, m.guard.awaitHeard(ctx, moved)
 }
 
 // isDiscarded reports whether nobody needs the cluster any more.
@@ -86,7 +95,7 @@ func isDiscarded(ctx context.Context, how targets.Migration) bool {
 // MoverName names the rules by which slots move key by key. Run records keep it, and their migration
 // times are compared only under the same name. So it must change with every rule that changes such
 // a time; TestMoverKeepsItsName pins the commands that belong to it.
-const MoverName = "groups-4"
+const MoverName = "groups-5"
 
 // The limits of a migration.
 const (
@@ -110,12 +119,12 @@ type mover struct {
 
 	diskChecked map[int]time.Time // by node: when it was last able to save
 
-	shared  *sharedByLanes
-	moved   []targets.Moved
-	broken  *group // a failure has left its slots open
-	endTurn func() // lets another lane move a group; may be called again
+	shared *sharedByLanes
+	moved  []targets.Moved
+	broken *group // a failure has left its slots open
 
 	sources map[int]sourceTraits
+	guard   *busGuard
 
 	intakes intakes
 	batches map[int]*batching // by source
@@ -176,7 +185,7 @@ func checkAllDatabases(ctx context.Context, nodes []node, moves []targets.Move) 
 // plainMover returns a mover without checking anything.
 func (n *Nodes) plainMover(nodes []node, how targets.Migration) *mover {
 	return &mover{
-		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), intakes: intakes{}, endTurn: func() {},
+		all: n, nodes: nodes, how: withDefaults(how), auth: n.auth(), intakes: intakes{},
 		owned: map[int]int{}, ports: map[[2]int]int{}, runIDs: map[string]known.Value[string]{},
 		diskChecked: map[int]time.Time{}, batches: map[int]*batching{}, shared: &sharedByLanes{}, overwritten: map[slot.Slot]error{},
 	}
@@ -188,6 +197,7 @@ func (m *mover) newLane() *mover {
 	lane.shared = m.shared
 	lane.sizes = m.sizes
 	lane.sources = m.sources
+	lane.guard = m.guard
 	lane.groups = newGrouping(m.how.Share > 0, m.distance())
 	lane.owned = maps.Clone(m.owned)
 	lane.ports = maps.Clone(m.ports)
@@ -310,7 +320,8 @@ func hasMoved(nodes []node, owner string, from int) bool {
 	return i >= 0 && i != from
 }
 
-// checkAgreed returns an error if a primary does not yet know the new owners.
+// checkAgreed returns an error if a primary does not yet know the new owners. It may know them
+// only from our commands; see busGuard.awaitHeard.
 func checkAgreed(ctx context.Context, nodes []node, moved []targets.Moved) error {
 	var errs []error
 	for _, node := range nodes {
@@ -333,11 +344,27 @@ func checkAgreed(ctx context.Context, nodes []node, moved []targets.Moved) error
 	return errors.Join(errs...)
 }
 
-// Migrate moves slots key by key, or atomically if the servers support that.
+// Migrate moves slots key by key, or atomically if the servers support that. If slots have
+// lost their keys, its error wraps a LostKeysError.
 func (n *Nodes) Migrate(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
 	if err := n.clusterOnly("migrate slots"); err != nil {
 		return nil, err
 	}
+	if err := n.checkRepeated(ctx, moves); err != nil {
+		return nil, err
+	}
+	withOwnKeys := n.slotsWithOwnKeys(ctx, moves, how.OwnPrefix)
+	moved, err := n.migrateByStrategy(ctx, moves, how)
+	if isDiscarded(ctx, how) {
+		return moved, err
+	}
+	if err = errors.Join(err, n.CheckArrivals(context.WithoutCancel(ctx))); err != nil {
+		return moved, err
+	}
+	return moved, n.checkFilled(ctx, moved, withOwnKeys)
+}
+
+func (n *Nodes) migrateByStrategy(ctx context.Context, moves []targets.Move, how targets.Migration) ([]targets.Moved, error) {
 	a, err := n.arranged(ctx, moves, how.Strategy)
 	if err == nil && !how.Disposable {
 		err = n.refuseHidden(ctx, moves, a.hiding) // for all slots now, so that it is no part of the migration time

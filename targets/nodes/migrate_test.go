@@ -100,6 +100,20 @@ source: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
 other: EXISTS
 other: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
 `,
+	"groups-5": `
+groups: 32 slots, 131072 to 524288 bytes, stretch 6; batches: 10 to 100 keys, 16384 to 262144 bytes, 2ms; from a distance: any keys, from 98304 bytes
+destination: CLUSTER SETSLOT 3300 IMPORTING, CLUSTER SETSLOT 3301 IMPORTING
+source: CLUSTER SETSLOT 3300 MIGRATING, CLUSTER SETSLOT 3301 MIGRATING
+source: CLUSTER GETKEYSINSLOT, CLUSTER GETKEYSINSLOT
+source: MIGRATE, CLUSTER GETKEYSINSLOT
+source: INFO, CLUSTER COUNTKEYSINSLOT, CLUSTER COUNTKEYSINSLOT
+destination: INFO, CLUSTER COUNTKEYSINSLOT
+destination: CLUSTER NODES
+source: CLUSTER NODES
+destination: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+source: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+other: CLUSTER SETSLOT 3300 NODE, CLUSTER SETSLOT 3301 NODE
+`,
 }
 
 func TestMoverKeepsItsName(t *testing.T) {
@@ -132,9 +146,6 @@ func TestMoverKeepsItsName(t *testing.T) {
 	}
 	got := "\n" + strings.Join(slices.Compact(trips), "\n") + "\n" // a poll counts once
 	want := commandsOfMover[MoverName]
-	if info, _ := n.Info(t.Context(), 0); !keepsUnclaimedMark(info) {
-		want = strings.NewReplacer("source: EXISTS\n", "", "other: EXISTS\n", "").Replace(want)
-	}
 	if got != want {
 		t.Errorf("the mover sends%s\nbut its name %q stands for%s", got, MoverName, want)
 	}

@@ -85,6 +85,9 @@ type Nodes struct {
 	refusedLists    sync.Map                    // the error for each listAt that a node lacks or forbids
 	ahead           atomic.Pointer[arrangement] // see CheckAhead
 	processes       processFinder
+	silentAt        sync.Map // by a server's id, when it did not answer a bus
+	protectedPairs  sync.Map // a protectedPair, by the ids of source and destination
+	arrivals        arrivals
 
 	options   Options
 	replicaOf string                    // see ReplicaOf

@@ -102,12 +102,18 @@ func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how tar
 		return nil, err
 	}
 	sizes := slotSizes(ctx, moves, how, by)
+	var guard *busGuard
+	if goesByEpochs(by) {
+		if guard, err = n.guardMoves(ctx, nodes, moves, nil); err != nil {
+			return nil, err
+		}
+	}
 	_, importsSeveral := by.(valkeyMover) // a Redis node takes part in one migration at a time
 	lanes := lanesOf(moves, how.Parallel && importsSeveral)
 	done := make([][]targets.Moved, len(lanes))
 	errs := make([]error, len(lanes))
 	_ = runLanes(ctx, len(lanes), func(ctx context.Context, i int) error { // each error says where its slots are
-		r := &rangeMigration{all: n, nodes: nodes, by: by, how: how, sizes: sizes}
+		r := &rangeMigration{all: n, nodes: nodes, by: by, how: how, sizes: sizes, guard: guard}
 		done[i], errs[i] = r.moveAll(ctx, lanes[i])
 		return errs[i]
 	})
@@ -115,12 +121,16 @@ func (n *Nodes) MigrateRanges(ctx context.Context, moves []targets.Move, how tar
 	if err := errors.Join(errs...); err != nil {
 		return moved, err
 	}
-	return moved, settleWhileFalling(ctx, settleLimit, func(ctx context.Context) (int64, error) {
+	err = settleWhileFalling(ctx, settleLimit, func(ctx context.Context) (int64, error) {
 		if err := checkAgreed(ctx, nodes, moved); err != nil {
 			return 0, err
 		}
 		return checkEmptied(ctx, nodes, moved, by.CountKeys)
 	})
+	if err != nil {
+		return moved, err
+	}
+	return moved, guard.awaitHeard(ctx, moved)
 }
 
 // batches returns one batch for each pair of nodes, in the order in which the
@@ -170,6 +180,7 @@ type rangeMigration struct {
 	by    RangeMover
 	how   targets.Migration
 	sizes map[slot.Slot]targets.SlotSize
+	guard *busGuard
 	seen  observedPhases // observed phases of the current batch
 
 	ownerTimeout time.Duration // longest wait in findOwner; 0: settleLimit
@@ -182,10 +193,8 @@ func (r *rangeMigration) moveAll(ctx context.Context, moves []targets.Move) (mov
 			return moved, fmt.Errorf("migration ended before slots %v: %w", batch.Ranges, err)
 		}
 		r.all.plainMover(r.nodes, r.how).awaitOthers(ctx, batch.Moves)
-		if goesByEpochs(r.by) {
-			if err := awaitEpochs(ctx, r.nodes, batch.Moves[0]); err != nil {
-				return moved, err
-			}
+		if err := r.guard.beginPair(ctx, batch.Moves[0], moved); err != nil {
+			return moved, fmt.Errorf("migrate: slots %s stay where they are: %w", slot.Text(batch.Ranges), err)
 		}
 		done, err := r.move(ctx, batch)
 		moved = append(moved, done...)
@@ -214,6 +223,12 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	}
 	if err := r.all.refuseLeftovers(ctx, b.Moves, counts, r.how.Strategy == targets.Atomic); err != nil {
 		return nil, err
+	}
+	var held []int64 // for the arrivals; a later count at the destination would miss what it has deleted
+	if r.guard != nil {
+		if held, err = r.by.CountKeys(ctx, b.From, b.slots()); err != nil {
+			return nil, err
+		}
 	}
 	if err := r.checkDisks(ctx, b); err != nil {
 		return nil, fmt.Errorf("migrate: slots %s stay where they are: %w", slot.Text(b.Ranges), err)
@@ -254,8 +269,14 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 	if !progress.Moved {
 		return nil, err
 	}
+	for i, keys := range held {
+		r.all.arrivals.note(b.Moves[i], keys)
+	}
 	if r.how.HandedOver != nil {
 		r.how.HandedOver(len(b.Moves), timing.Started.Add(timing.Took))
+	}
+	if err == nil && r.guard != nil {
+		err = r.awaitSource(ctx, b)
 	}
 	if progress.Phases != nil {
 		r.seen.Phases = *progress.Phases
@@ -263,6 +284,24 @@ func (r *rangeMigration) move(ctx context.Context, b Batch) ([]targets.Moved, er
 		r.seen.Phases = by.Phases(ctx, b, task, r.seen.Phases)
 	}
 	return r.movedSlots(ctx, b, timing), err
+}
+
+// awaitSource waits until the source of a batch has given up its slots. Redis calls a migration
+// completed as soon as the destination claims them. The source learns that by gossip, and may refuse.
+func (r *rangeMigration) awaitSource(ctx context.Context, b Batch) error {
+	ctx, cancel := context.WithTimeout(WithMeter(ctx, nil), busLimit)
+	defer cancel()
+	err := await.Until(ctx, rangePoll, func(ctx context.Context) error {
+		view, err := r.nodes[b.From].view(ctx)
+		if err == nil && view.Claims(b.Moves[0].Slot) {
+			return errors.New("the source has not accepted the destination's claim")
+		}
+		return err
+	})
+	if err != nil {
+		return r.moveError(b, err, "the destination has taken the slots")
+	}
+	return nil
 }
 
 // ErrLeftovers means that a move was refused, because its destination already has keys in the slot.
@@ -282,6 +321,23 @@ func (n *Nodes) refuseLeftovers(ctx context.Context, moves []targets.Move, count
 	}
 	return fmt.Errorf("migrate: slot %d: %s already holds %d keys of it, %w; nothing was touched%s",
 		moves[i].Slot, n.node(moves[i].To).Addr(), counts[i], ErrLeftovers, advice)
+}
+
+// LeftoverRefuser is a cluster that words the refusal of a move because of leftovers.
+type LeftoverRefuser interface {
+	RefuseLeftovers(ctx context.Context, moves []targets.Move, counts []int64, strategy targets.Strategy) error
+}
+
+// RefuseLeftovers returns the error with which Migrate would refuse moves, given the number of keys
+// that the destination of each has in its slot already.
+func (n *Nodes) RefuseLeftovers(ctx context.Context, moves []targets.Move, counts []int64, strategy targets.Strategy) error {
+	if sum(counts) == 0 {
+		return nil
+	}
+	if _, err := n.checkMoves(ctx, moves); err != nil { // the keys of a slot that is open are no leftovers
+		return err
+	}
+	return n.refuseLeftovers(ctx, moves, counts, strategy != targets.Pushed)
 }
 
 // begin orders a batch. An interruption waits for the task's name, without which nobody could cancel it.

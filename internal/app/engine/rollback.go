@@ -17,6 +17,7 @@ import (
 func (e *engine) leaveTarget(ctx context.Context) {
 	e.receivers.Close()
 	e.receivers = nil
+	e.changes.CheckArrivals(ctx)
 	e.rollBack(ctx)
 	e.tellKeptPrefix()
 	e.statement.Writers.Close()

@@ -217,7 +217,7 @@ func (s *Session) TrialWithMigration(ctx context.Context, rate float64, warmup, 
 	slots int, strategy targets.Strategy,
 ) (Trial, error) {
 	e := s.e
-	moves, err := s.PlanTrialMoves(slots, strategy)
+	moves, err := s.PlanTrialMoves(ctx, slots, strategy)
 	if err != nil {
 		return Trial{}, err
 	}
@@ -236,7 +236,7 @@ func (s *Session) TrialWithMigration(ctx context.Context, rate float64, warmup, 
 			moved = append(moved, done...)
 			if err != nil {
 				err = locks.Explain(moving, err)
-				if moving.Err() == nil || errors.Is(err, admin.ErrLockLost) {
+				if moving.Err() == nil || errors.Is(err, admin.ErrLockLost) || admin.HasLostKeys(err) {
 					failed = err
 				}
 				return
@@ -250,7 +250,7 @@ func (s *Session) TrialWithMigration(ctx context.Context, rate float64, warmup, 
 		failed = e.locks.Lost()
 	}
 	t.MovedSlots, t.MovedKeys = len(moved), lists.SumOf(moved, func(m targets.Moved) int64 { return m.Keys })
-	e.changes.ForgetRefused(nil, moves, moved, failed) // earlier trials have returned their slots
+	failed = errors.Join(failed, admin.CheckArrivals(context.WithoutCancel(ctx), e.Cluster))
 	o := e.changes.ReturnSlots(ctx)
 	e.Pending.Undo.Left(o.Left)
 	e.warn(o.Notices)
@@ -265,7 +265,7 @@ func (s *Session) TrialWithMigration(ctx context.Context, rate float64, warmup, 
 
 // PlanTrialMoves plans the migration of a trial, and logs it so that it can be
 // undone. It returns the moves in the first direction.
-func (s *Session) PlanTrialMoves(slots int, strategy targets.Strategy) ([]targets.Move, error) {
+func (s *Session) PlanTrialMoves(ctx context.Context, slots int, strategy targets.Strategy) ([]targets.Move, error) {
 	e := s.e
 	settings := e.eventSettings()
 	settings.Strategy = cmp.Or(strategy, settings.Strategy)
@@ -273,7 +273,7 @@ func (s *Session) PlanTrialMoves(slots int, strategy targets.Strategy) ([]target
 	if err != nil {
 		return nil, err
 	}
-	return moves, e.changes.LogMoves(e.target.Topology, moves, settings.Strategy, false)
+	return moves, e.changes.LogMoves(ctx, e.target.Topology, moves, settings.Strategy, false)
 }
 
 // WatchTrial begins to watch this machine for a trial, in steps of interval. The

@@ -28,7 +28,9 @@ const (
 	fieldAddr
 	fieldFlags
 	fieldPrimary
-	fieldEpoch = 6
+	fieldPing
+	fieldPong
+	fieldEpoch
 	fieldSlots = 8
 )
 
@@ -42,6 +44,9 @@ type Line struct {
 	Flags []string // such as "master" and "fail?"
 	Of    string   // the id of a replica's primary
 	Epoch uint64   // the server's configuration epoch
+
+	PingSent     int64 // Unix milliseconds; 0 unless an answer is due
+	PongReceived int64 // Unix milliseconds
 
 	addr  string
 	slots []string
@@ -78,6 +83,8 @@ func (l *Line) fill(fields []string) error {
 	l.Flags = strings.Split(fields[fieldFlags], ",")
 	l.Of = fields[fieldPrimary]
 	l.Epoch, _ = strconv.ParseUint(fields[fieldEpoch], 10, 64)
+	l.PingSent, _ = strconv.ParseInt(fields[fieldPing], 10, 64)
+	l.PongReceived, _ = strconv.ParseInt(fields[fieldPong], 10, 64)
 	l.addr = fields[fieldAddr]
 	l.slots = fields[fieldSlots:]
 	return nil

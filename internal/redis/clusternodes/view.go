@@ -25,6 +25,8 @@ type Status struct {
 	Flags   []string // such as "master" and "fail?"
 	Epoch   uint64   // the server's configuration epoch
 	BusPort int      // 0 if unknown
+
+	PingSent, PongReceived int64 // as in Line
 }
 
 // Primary is a node that may own slots.
@@ -62,7 +64,9 @@ func ParseView(text, host string) (View, error) {
 
 // add adds the server of a line.
 func (v *View) add(line Line, host string) error {
-	v.Statuses[line.ID] = Status{Flags: line.Flags, Epoch: line.Epoch, BusPort: line.BusPort()}
+	v.Statuses[line.ID] = Status{
+		Flags: line.Flags, Epoch: line.Epoch, BusPort: line.BusPort(), PingSent: line.PingSent, PongReceived: line.PongReceived,
+	}
 	if line.IsMyself() {
 		v.Myself = line.ID
 	}

@@ -32,7 +32,7 @@ func TestParseView(t *testing.T) {
 	}, Replicas: []Replica{{slot.Node{ID: idA, Host: "127.0.0.1", Port: 30004, Hostname: "hostname4"}, idB}},
 		Failed: []Primary{{slot.Node{ID: "d", Host: "10.0.0.1", Port: 30003}, []slot.Range{{First: 10000, Last: 16383}}}},
 		Open:   map[slot.Slot]string{93: idC, 77: idC}}
-	if got := fmt.Sprint(view.Statuses[idA], view.Statuses["d"], len(view.Statuses)); got != "{[slave] 4 31004} {[master fail] 0 31003} 6" {
+	if got := fmt.Sprint(view.Statuses[idA], view.Statuses["d"], len(view.Statuses)); got != "{[slave] 4 31004 0 1426238317239} {[master fail] 0 31003 0 0} 6" {
 		t.Errorf("statuses: %s", got)
 	}
 	view.Statuses = nil

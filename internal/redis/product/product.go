@@ -126,6 +126,7 @@ type Product struct {
 
 	ServesDuringMigrate bool // it answers other clients while MIGRATE runs
 	HoldsSetSlot        bool // it answers CLUSTER SETSLOT only when its replicas have confirmed it
+	TakesImports        bool // it takes a slot that it imports when a message of the source lacks that slot
 	// OwnMigration is the only command that moves its slots, if slotbench does not send it. It copies
 	// whole slots, and the slot map shows only their handover.
 	OwnMigration string
@@ -148,7 +149,7 @@ var All = []Product{
 	{Name: Reference, CountsLookupsLikeRedis: true, ServesDuringMigrate: true, ElectionTimeouts: 2},
 	{
 		Name: "valkey", Title: "Valkey", CountsLookupsLikeRedis: true, PollsBefore: math.MaxInt, MainThread: true,
-		HoldsSetSlot: true, AtomicSince: []int{9, 0}, CountsThreadedIO: true, ElectsOnOrderSince: []int{8, 1},
+		HoldsSetSlot: true, TakesImports: true, AtomicSince: []int{9, 0}, CountsThreadedIO: true, ElectsOnOrderSince: []int{8, 1},
 		FirstThreadAfter: time.Second, NextThreadAfter: 160 * time.Millisecond, // since 9.1
 	},
 	{

@@ -19,7 +19,7 @@ func manual(t *testing.T, page string) string {
 	return string(text)
 }
 
-var aclRule = regexp.MustCompile(`\+[a-z@|_-]+|[~&]\*`)
+var aclRule = regexp.MustCompile(`\+[a-z@|_-]+|[~&][a-z:]*\*`)
 
 // rulesOf returns the ACL rules for row.rights. Each item is a part of a first cell in the manual's
 // table, or rules that the manual cannot know, such as those for a workload's commands.

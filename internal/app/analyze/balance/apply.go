@@ -125,7 +125,7 @@ func (o *round) apply(ctx context.Context, until time.Time) (err error) {
 	}
 	w.balancer = balancer
 	err = w.run(lockedCtx)
-	if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) && !errors.Is(err, admin.ErrSlotsOpen) {
+	if ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) && !errors.Is(err, admin.ErrSlotsOpen) && !admin.HasLostKeys(err) {
 		err = errStopped
 	}
 	err = errors.Join(err, balancer.End(ctx, err))
@@ -243,6 +243,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 	end := w.o.host.Watch(w.progress())
 	w.left, err = x.Run(ctx, w.left, w.arrived)
 	end()
+	err = errors.Join(err, w.nodes.CheckArrivals(context.WithoutCancel(ctx)))
 	if unknown, is := errors.AsType[admin.UnknownOutcomeError](err); is {
 		report.Applied.Unknown = len(unknown.Slots)
 	}
@@ -251,6 +252,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 		report.Applied.Why = err.Error()
 		err = fmt.Errorf("%s left: %w (%s of it is kept free); raise maxmemory, or lower --headroom",
 			human.Counted(len(w.left), "slot"), err, w.o.Headroom)
+	case admin.HasLostKeys(err): // neither a signal nor the end of the window may hide that
 	case err != nil && ctx.Err() != nil && !errors.Is(err, admin.ErrSlotsOpen) && !errors.Is(err, nodes.ErrEvicted) && !errors.Is(err, nodes.ErrOverwritten):
 		err = context.Cause(ctx) // the balancer has closed the open slots
 	}
@@ -259,7 +261,7 @@ func (w *planExecutor) run(ctx context.Context) error {
 	w.reportEvictions(context.WithoutCancel(ctx), x, evicted)
 	report.Applied.After = report.ImbalanceWithout(w.left)
 	w.o.metrics.setImbalance(report, report.Applied.After)
-	if err != nil && !errors.Is(err, errWindow) {
+	if admin.HasLostKeys(err) || (err != nil && !errors.Is(err, errWindow)) {
 		return err
 	}
 	return cmp.Or(w.nodes.CheckOwners(context.WithoutCancel(ctx), lists.Map(w.moved, x.move)), err)

@@ -110,7 +110,7 @@ func Run(ctx context.Context, o *Options, host Host, metrics *Metrics) error {
 			metrics.failures.Inc()
 		}
 		switch {
-		case host.IsMisuse(err), o.DryRun, ctx.Err() != nil:
+		case host.IsMisuse(err), admin.HasLostKeys(err), o.DryRun, ctx.Err() != nil:
 			return err
 		case errors.Is(err, errWindow):
 			host.Say("the window ends: the remaining slots move in the next one")
@@ -172,9 +172,7 @@ func (o *round) run(ctx context.Context, span rebalance.Span) error {
 		return err
 	}
 	if o.DryRun && report.Plan.SlotsMoved > 0 {
-		if err := o.checkRights(ctx, false); err != nil {
-			o.host.Say("warning: " + err.Error())
-		}
+		err = errors.Join(err, o.checkRights(ctx, false))
 	}
 	report.howToApply = o.howToApply()
 	return errors.Join(err, o.host.Print(report), report.ToleranceError(o.plan))

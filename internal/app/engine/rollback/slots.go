@@ -2,7 +2,6 @@ package rollback
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -11,7 +10,6 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
-	"slotbench/targets/nodes"
 )
 
 // SlotChanges returns the slots that are logged as moved.
@@ -36,8 +34,12 @@ func (k *Tracker) LogServers(ctx context.Context) error {
 
 // LogMoves records which node owns each slot before the first slot moves, so
 // that the slots can return by the same strategy. It also records slots that are to stay at
-// their destination, because their move may be interrupted.
-func (k *Tracker) LogMoves(t *slot.Topology, moves []targets.Move, strategy targets.Strategy, stay bool) error {
+// their destination, because their move may be interrupted. It records nothing if a destination
+// holds leftover keys.
+func (k *Tracker) LogMoves(ctx context.Context, t *slot.Topology, moves []targets.Move, strategy targets.Strategy, stay bool) error {
+	if err := admin.CheckLeftovers(ctx, k.target.Cluster, moves, strategy); err != nil {
+		return err
+	}
 	changes := map[slot.Slot]admin.SlotChange{}
 	for _, move := range moves {
 		changes[move.Slot] = admin.SlotChange{Home: t.Nodes[move.From].ID, At: t.Nodes[move.To].ID, Stay: stay, Atomic: strategy == targets.Atomic}
@@ -63,28 +65,15 @@ func (k *Tracker) KeepSlots(before map[slot.Slot]admin.SlotChange, moves []targe
 	})
 }
 
-// ForgetRefused undoes LogMoves for the slots that have never moved, if their migration has ended
-// at leftover keys. The rollback would take those for the run's own, and move them to the slot's owner.
-func (k *Tracker) ForgetRefused(before map[slot.Slot]admin.SlotChange, moves []targets.Move, moved []targets.Moved, failure error) {
-	if !errors.Is(failure, nodes.ErrLeftovers) || errors.Is(failure, nodes.ErrLeftOpen) {
-		return
+// CheckArrivals records the harm if slots that the run has moved have lost their keys since. Call it
+// before the run's keys are removed, which may empty a slot too.
+func (k *Tracker) CheckArrivals(ctx context.Context) {
+	ctx, end := cleanup.Context(ctx)
+	defer end()
+	if err := admin.CheckArrivals(ctx, k.target.Cluster); err != nil {
+		k.harmf("%v", err)
 	}
-	_ = k.pending.Undo.Note(func(c *admin.RunChanges) { // if this fails, the leftovers are moved, as after a crash
-		logged := c.SlotChanges()
-		changes := c.SlotChanges()
-		for _, move := range moves {
-			delete(changes, move.Slot)
-			if change, known := before[move.Slot]; known {
-				changes[move.Slot] = change
-			}
-		}
-		for _, move := range moved {
-			if change, known := logged[move.Slot]; known {
-				changes[move.Slot] = change
-			}
-		}
-		c.SetSlotChanges(changes)
-	})
+	k.report.Notices.Add(admin.TakeEmptied(k.target.Cluster)...)
 }
 
 // ReturnSlots restores the primaries and the owners of the slots while it holds
@@ -94,6 +83,9 @@ func (k *Tracker) ReturnSlots(ctx context.Context) admin.Outcome {
 	ctx, end := cleanup.Context(ctx)
 	defer end()
 	pending := k.pending.Undo.Changes()
+	if k.forgetKeys == nil { // the keys are not logged for removal
+		pending.KeptPrefix = k.prefix
+	}
 	ctx, cancel := context.WithTimeout(ctx, restoreTimeout+k.slotsTime+admin.PromotionsLimit(ctx, k.target.Cluster, pending))
 	defer cancel()
 	if err := k.locks.Renew(ctx); err != nil && len(pending.Slots)+len(pending.Promoted) > 0 {

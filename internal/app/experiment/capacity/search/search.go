@@ -91,7 +91,7 @@ func Find(ctx context.Context, s *engine.Session, p Plan) (*results.Capacity, er
 		return nil, err
 	}
 	if p.Migrate > 0 {
-		if _, err := s.PlanTrialMoves(p.Migrate, p.Strategy); err != nil {
+		if _, err := s.PlanTrialMoves(ctx, p.Migrate, p.Strategy); err != nil {
 			return nil, err
 		}
 	}

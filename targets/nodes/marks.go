@@ -1,0 +1,172 @@
+package nodes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/slot"
+	"slotbench/targets"
+)
+
+// Since Redis 7.0.13, a server marks a slot as unclaimed when a message of its owner lacks it. Any
+// claim to a marked slot wins, whatever its epoch. Before 7.2.4, the mark stays when the server
+// itself takes the slot (redis/redis#12564). The source's last claim then wins, and the server
+// deletes the keys.
+//
+// A mark can come from any earlier move, by any tool, and stay for ever. No command shows or clears
+// it. Only a message of the owner does, and only if its slots differ from what the server knows.
+
+var keepingReleases = regexp.MustCompile(`^redis 7\.(0\.(1[3-9]|[2-9]\d)|2\.[0-3])$`)
+
+// busTraits says how a message of the source that lacks a slot misleads a destination.
+type busTraits struct {
+	keepsMarks   bool // it marks the slot, and keeps the mark
+	takesImports bool // it takes the slot if it is importing it
+}
+
+func (n node) busTraits(ctx context.Context) (busTraits, error) {
+	info, err := n.info(ctx, "server")
+	if IsErrorReply(err) {
+		info, err = n.reader().Hello(ctx) // which no ACL forbids
+	}
+	if err != nil && !lacksCommand(err) {
+		return busTraits{}, err
+	}
+	name, version := info.Product()
+	return busTraits{keepsMarks: keepingReleases.MatchString(name + " " + version), takesImports: info.Traits().TakesImports}, nil
+}
+
+// busTraitsOf returns the traits of the sources and destinations of moves.
+func busTraitsOf(ctx context.Context, nodes []node, moves []targets.Move) (map[int]busTraits, error) {
+	traits := map[int]busTraits{}
+	for _, b := range batches(moves) {
+		for _, i := range []int{b.From, b.To} {
+			if _, known := traits[i]; known {
+				continue
+			}
+			var err error
+			if traits[i], err = nodes[i].busTraits(ctx); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return traits, nil
+}
+
+// clearMarks makes the source of a pair broadcast all of its slots but one. That clears their marks
+// at all servers, and marks the omitted one, which it returns. moves are those of all pairs.
+//
+// The source must be of a release that keeps marks. A later one may broadcast only after the
+// transaction, when the slot is no longer omitted.
+func (g *busGuard) clearMarks(ctx context.Context, pair Batch, moves []targets.Move) (omitted slot.Slot, err error) {
+	source := g.nodes[pair.From]
+	if err := awaitEpochs(ctx, g.nodes, targets.Move{From: pair.From, To: pair.From}); err != nil { // its epoch is about to rise
+		return 0, err
+	}
+	view, atOnce := g.all.plainMover(g.nodes, targets.Migration{}).awaitOthers(ctx, pair.Moves)
+	if !atOnce {
+		if view, err = source.view(ctx); err != nil {
+			return 0, err
+		}
+	}
+	own := slices.DeleteFunc(slices.Clone(moves), func(m targets.Move) bool { return m.From != pair.From })
+	if failed, err := checkUnmoved(source, view, own, ""); err != nil {
+		return 0, fmt.Errorf("slot %d: %w", own[failed].Slot, err)
+	}
+	omitted, stays := slotToOmit(view, own)
+	if !stays {
+		g.marked[omitted] = true
+	}
+	if own[0].Slot == omitted { // no other slot moves
+		return omitted, nil
+	}
+	return omitted, source.transact(ctx, broadcastWithout(omitted, own[0].Slot, source.ID, g.nodes[own[0].To].ID))
+}
+
+// slotToOmit returns a closed slot of a source that stays there, or else the last one that moves.
+// Of those that stay it takes the highest, since tools move the lowest first.
+func slotToOmit(source View, moves []targets.Move) (_ slot.Slot, stays bool) {
+	var moving [slot.DefaultCount]bool
+	for _, move := range moves {
+		moving[move.Slot] = true
+	}
+	own, _ := source.Primary(source.Myself)
+	for _, s := range slices.Backward(slices.Collect(slot.In(own.Owned))) {
+		if _, open := source.Open[s]; !open && !moving[s] {
+			return s, true
+		}
+	}
+	return moves[len(moves)-1].Slot, false
+}
+
+// broadcastWithout returns a transaction in which a node broadcasts its slots without one. A node
+// broadcasts only when it takes a slot that it imports, so it gives up a second slot and takes it again.
+//
+// The keys stay in place, and no request runs in between. But the node's epoch rises, and the
+// subscribers of shard channels in the two slots have to subscribe again.
+func broadcastWithout(omitted, retaken slot.Slot, id, anyPeer string) [][]any {
+	return [][]any{
+		ownerCheck(omitted),
+		{"CLUSTER", "DELSLOTS", int(retaken), int(omitted)},
+		{"CLUSTER", "SETSLOT", int(retaken), "IMPORTING", anyPeer},
+		{"CLUSTER", "SETSLOT", int(retaken), "NODE", id},
+		{"CLUSTER", "ADDSLOTS", int(omitted)},
+	}
+}
+
+// ownerCheck returns a command that makes a node refuse a transaction unless it serves a slot.
+func ownerCheck(s slot.Slot) []any { return []any{"EXISTS", "slotbench:{" + SlotTags()[s] + "}:probe"} }
+
+// missingToClearMarks returns the ACL rules that the user lacks for clearMarks at a node.
+func (n node) missingToClearMarks(ctx context.Context) ([]string, error) {
+	traits, err := n.busTraits(ctx)
+	if err != nil || !traits.keepsMarks {
+		return nil, err
+	}
+	answers, err := n.pipeline(ctx, CallTimeout, [][]any{{"MULTI"}, {"EXEC"}})
+	if err != nil {
+		return nil, err
+	}
+	var rules []string
+	for i, rule := range []string{"+multi", "+exec"} {
+		if err := answers[i].Err(); err != nil && isRefusal(err, "NOPERM") { // that of EXEC follows EXECABORT
+			rules = append(rules, rule)
+		}
+	}
+	answers, _, err = n.queueAndDiscard(ctx, [][]any{ownerCheck(0), {"CLUSTER", "DELSLOTS", "none"}, {"CLUSTER", "ADDSLOTS", "none"}})
+	if err != nil {
+		return nil, err
+	}
+	if missingRule(answers[0]) == AllKeys {
+		rules = append(rules, "~slotbench:*")
+	}
+	return append(rules, commandRules(answers)...), nil
+}
+
+// transact carries out commands between MULTI and EXEC, or none of them.
+func (n node) transact(ctx context.Context, commands [][]any) error {
+	n = n.pinned()
+	defer n.client.Close()
+	if _, err := n.do(ctx, "MULTI"); err != nil { // alone, or a refusal would let the commands run one by one
+		return err
+	}
+	answers, err := n.pipeline(ctx, CallTimeout, append(commands, []any{"EXEC"}))
+	if err != nil {
+		return err
+	}
+	err = redisclient.Batch(answers).Err()
+	results, _ := answers[len(commands)].Slice()
+	for _, result := range results {
+		if refusal, is := result.(error); is {
+			err = errors.Join(err, refusal)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("node %s: announce its slots: %w", n.Addr(), err)
+	}
+	return nil
+}
