@@ -1,7 +1,7 @@
 // Package moves moves slots between real servers and the reference server while
 // clients write, and looks for lost and duplicated writes. It interrupts the
 // moves partway through. With -replicas, it instead kills a primary whose
-// replica runs a different product.
+// replica runs a different product. With -late, it delays the cluster bus.
 package moves
 
 import (
@@ -57,6 +57,14 @@ of keys with a write that the replica had confirmed, and how many of these and o
 writes were lost. Other writes may be lost, since only the primary had them.
 Redis 8 and Valkey 9 cannot read each other's data.
 
+With -late, slotbench's own mover moves slots among three primaries with a replica each,
+while every connection of the cluster bus is late by random times. Nothing is dropped, and
+no node fails. A move often returns the slots of the one before, or passes slots on through
+a node that has just taken some. After each, all keys must be there.
+
+  scripts/trials moves -late 200                    Redis 7, Redis 8 and Valkey at once; takes ten minutes
+  scripts/trials moves -late 20 -servers redis7 -seed 7
+
 The nodes sync their append-only files before each answer. With -fsync everysec, Valkey and
 Redis may answer before they write, so that kill -9 loses writes even without a move.
 
@@ -73,20 +81,27 @@ type movesOptions struct {
 
 	replicas string
 	double   int
+	late     int
+	servers  string
 }
 
 // Define defines the flags of the trial, and returns it.
 func Define(flags *flag.FlagSet) trial.Trial {
 	var o movesOptions
 	flags.IntVar(&o.rounds, "rounds", 3, "number of rounds for each direction and case")
-	flags.Uint64Var(&o.seed, "seed", 1, "seed for the writes and for the moments of the events; how far a move has got by then differs between runs")
+	flags.Uint64Var(&o.seed, "seed", 1, "seed for the writes, the delays and the moments of the events; how far a move has got by then differs between runs")
 	flags.StringVar(&o.pairs, "pairs", "mixed", "pairs source-target, separated by commas: ours-valkey, valkey-ours, valkey-valkey, ours-ours; mixed means the first two; or all")
 	flags.StringVar(&o.cases, "cases", strings.Join(cases, ","), "events during the moves, separated by commas")
 	flags.StringVar(&o.replicas, "replicas", "", "test replicas instead: pairs primary-replica of ours, redis8 and valkey, separated by commas; or mixed or all")
 	flags.IntVar(&o.double, "double", 0, "test this many double faults during handovers instead")
+	flags.IntVar(&o.late, "late", 0, "make this many moves on each server and by each strategy with a late cluster bus instead")
+	flags.StringVar(&o.servers, "servers", "redis7,redis8,valkey", "the servers of -late, separated by commas")
 	flags.StringVar(&o.planted, "planted", "", "build the reference server with a fault: lost-tail loses writes during a move")
 	flags.StringVar(&o.fsync, "fsync", "always", "appendfsync of all nodes")
 	return trial.New(movesUsage, func(ctx context.Context) error {
+		if o.late > 0 {
+			return tryLateBus(ctx, o)
+		}
 		rows, err := o.rows()
 		var pairs []*pairRow
 		if o.replicas != "" {
