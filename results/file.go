@@ -8,6 +8,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"slotbench/internal/base/outfile"
 )
 
 // RunFile is the name of the record in a run's folder.
@@ -28,48 +30,12 @@ func WriteRun(dir string, rec *Record) error {
 }
 
 // WriteFile replaces a file atomically, and creates its folder if it is
-// missing. It writes a temporary file in the same folder, syncs it to disk, and
-// renames it.
-func WriteFile(path string, text []byte) (err error) {
-	dir := filepath.Dir(path)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+// missing. The file keeps its mode, and a symbolic link to it stays.
+func WriteFile(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return fmt.Errorf("run folder: %w", err)
 	}
-	f, err := os.CreateTemp(dir, ".run-*.tmp")
-	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("write %s: %w", path, errors.Join(err, os.Remove(f.Name())))
-		}
-	}()
-	_, err = f.Write(text)
-	if err == nil {
-		err = f.Chmod(0o644)
-	}
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	if err = os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	return syncDir(dir)
-}
-
-// syncDir writes the folder's entries to disk, so that a renamed file survives
-// a crash. It ignores a failure to open or sync the folder: the file itself is
-// complete, and some file systems cannot sync a folder.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return nil
-	}
-	_ = d.Sync()
-	return d.Close()
+	return outfile.Write(path, text, 0o644)
 }
 
 // ReadRun reads a record from a run's folder or from the file itself. It skips

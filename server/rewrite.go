@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/outfile"
 	"slotbench/server/configfile"
 )
 
@@ -38,7 +39,8 @@ func (s settings) Rewrite() error {
 	if len(edits) == 0 {
 		return nil
 	}
-	if err := configfile.Replace(config.File.Path, configfile.Rewrite(string(text), edits)); err != nil {
+	rewritten := configfile.Rewrite(string(text), edits)
+	if err := outfile.Write(config.File.Path, []byte(rewritten), 0o600); err != nil {
 		return rewriteError(err)
 	}
 	s.log.Info("CONFIG REWRITE has changed the configuration file", "file", config.File.Path)

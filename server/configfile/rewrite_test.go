@@ -1,8 +1,6 @@
 package configfile
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 )
@@ -50,26 +48,4 @@ func FuzzRewrite(f *testing.F) {
 			t.Errorf("%q became %q, which has hz as %v, want %q", text, got, directives, value)
 		}
 	})
-}
-
-func TestReplaceKeepsLinkAndPermissions(t *testing.T) {
-	dir := write(t, "real", "old")
-	path, link := filepath.Join(dir, "real"), filepath.Join(dir, "link")
-	if err := os.Chmod(path, 0o640); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Symlink("real", link); err != nil {
-		t.Fatal(err)
-	}
-	if err := Replace(link, "new"); err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(path)
-	info, statErr := os.Lstat(path)
-	if err != nil || statErr != nil || string(text) != "new" || info.Mode() != 0o640 {
-		t.Errorf("got content %q and mode %v (errors: %v, %v); want the new content and mode 0640", text, info.Mode(), err, statErr)
-	}
-	if names, _ := filepath.Glob(filepath.Join(dir, "*")); len(names) != 2 {
-		t.Errorf("the directory contains %q, want only the file and its link", names)
-	}
 }

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/outfile"
 	"slotbench/results/compare"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -195,8 +196,7 @@ func (v *versusTrial) compare(ctx context.Context, out string, n int, kind *vers
 		return err
 	}
 	fmt.Fprintf(os.Stderr, "  after %s\n", run.Wall.Round(time.Second))
-	part := out + ".part" // rename the file only when it is complete
-	return errors.Join(os.WriteFile(part, text, 0o644), os.Rename(part, out+".json"), os.RemoveAll(out))
+	return errors.Join(outfile.Write(out+".json", text, 0o644), os.RemoveAll(out))
 }
 
 // disturb runs a process that uses CPU time at random moments.

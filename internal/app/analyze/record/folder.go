@@ -27,6 +27,9 @@ func newFolder(dir string) (*folder, error) {
 	return &folder{dir: dir}, os.Chmod(dir, 0o700)
 }
 
+// bufferBytes is the size of the buffer through which a file is written.
+const bufferBytes = 256 << 10
+
 // fill creates a file with what content writes. After an error, the file does not exist.
 func (f *folder) fill(name string, content func(*bufio.Writer) error) error {
 	path := filepath.Join(f.dir, name)
@@ -34,7 +37,7 @@ func (f *folder) fill(name string, content func(*bufio.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	out := bufio.NewWriterSize(file, 256<<10)
+	out := bufio.NewWriterSize(file, bufferBytes)
 	if err := cmp.Or(content(out), out.Flush(), file.Close()); err != nil {
 		_ = os.Remove(path)
 		return err

@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/load/recording"
 	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/keyspec"
@@ -133,10 +135,10 @@ func (n *node) rewriteLog(content func(out *bufio.Writer, log *os.File) error) e
 		return err
 	}
 	defer log.Close()
-	if err := n.files.fill(n.Log+".new", func(out *bufio.Writer) error { return content(out, log) }); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return outfile.Replace(path, 0o600, func(file io.Writer) error {
+		out := bufio.NewWriterSize(file, bufferBytes)
+		return cmp.Or(content(out, log), out.Flush())
+	})
 }
 
 func (n *node) addNotices(l *tap.Log) {
