@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/app/analyze/templates"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/template"
 	"slotbench/internal/load/recording"
@@ -153,12 +153,10 @@ func (p *program) fit(ctx context.Context, o *fitOptions, inputs []string) error
 		return errors.Join(err, fmt.Errorf("write the workload: %w", failure))
 	}
 	file := "# Compared with the keyspace:\n#   " + strings.Join(lines, "\n#   ") + "\n" + string(text)
-	if o.output == "-" {
-		_, failure = p.stdout.Write([]byte(file))
-	} else {
-		failure = os.WriteFile(o.output, []byte(file), 0o644)
+	if o.output != "-" {
+		return errors.Join(err, outfile.Write(o.output, []byte(file), 0o644))
 	}
-	if failure != nil {
+	if _, failure = p.stdout.Write([]byte(file)); failure != nil {
 		err = errors.Join(err, fmt.Errorf("write the workload: %w", failure))
 	}
 	return err

@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -67,9 +68,12 @@ func (o *outputFlags) save(r output.Report) error {
 		if format == output.Markdown {
 			failed = cmp.Or(failed, o.saveMarkdown(r, path))
 		} else if slices.Contains(has, format) {
-			var text strings.Builder
+			var text bytes.Buffer
 			err := r.Write(&text, format, human.Style{Width: pageWidth})
-			failed = cmp.Or(failed, err, os.WriteFile(path, []byte(text.String()), 0o644))
+			if err == nil {
+				err = outfile.Write(path, text.Bytes(), 0o644)
+			}
+			failed = cmp.Or(failed, err)
 		} else if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
 			failed = cmp.Or(failed, err)
 		}
@@ -89,9 +93,9 @@ func (o *outputFlags) saveMarkdown(r output.Report, path string) error {
 	var text bytes.Buffer
 	images, failed := r.WriteIllustrated(&text, o.name+"-")
 	for _, image := range images {
-		failed = cmp.Or(failed, os.WriteFile(filepath.Join(o.folder, image.Name), image.Content, 0o644))
+		failed = cmp.Or(failed, outfile.Write(filepath.Join(o.folder, image.Name), image.Content, 0o644))
 	}
-	return cmp.Or(failed, os.WriteFile(path, text.Bytes(), 0o644))
+	return cmp.Or(failed, outfile.Write(path, text.Bytes(), 0o644))
 }
 
 // fileEnding returns the end of the name of a format's file.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -23,6 +22,7 @@ import (
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/base/typed"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
@@ -312,8 +312,7 @@ func (p *program) savePlan(path string, r *size.Report) error {
 		return nil
 	}
 	plan.Doubts = report.Doubts(r.Notices)
-	var text bytes.Buffer
-	if err := cmp.Or(plan.Write(&text), os.WriteFile(path, text.Bytes(), 0o644)); err != nil {
+	if err := outfile.Replace(path, 0o644, plan.Write); err != nil {
 		return fmt.Errorf("--save-plan: %w", err)
 	}
 	return nil

@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/outfile"
 	"slotbench/results"
 	"slotbench/results/report"
 )
@@ -21,7 +21,7 @@ import (
 // its other files.
 func (o *Output) WriteMemtier(w io.Writer, records []*results.Record) error {
 	var errs []error
-	write := func(path string, content []byte) { errs = append(errs, os.WriteFile(path, content, 0o666)) }
+	write := func(path string, content []byte) { errs = append(errs, outfile.Write(path, content, 0o666)) }
 	runs := lists.Map(records, o.round.byCommand)
 	var stdout, table bytes.Buffer
 	if o.allKeys {

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/keythread"
@@ -173,7 +174,7 @@ func (r *Recording) Save() error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(r.Path(ManifestName), append(text, '\n'), 0o600)
+	return outfile.Write(r.Path(ManifestName), append(text, '\n'), 0o600)
 }
 
 // Path returns the path of a file that the manifest names.

@@ -27,6 +27,7 @@ import (
 
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/text/shell"
 )
 
@@ -57,7 +58,7 @@ func writeMan(cmd *cobra.Command, folder string, date time.Time) error {
 			return err
 		}
 	}
-	return os.WriteFile(filepath.Join(folder, pageName(cmd)+".1"), []byte(manPage(cmd, date)), 0o644)
+	return outfile.Write(filepath.Join(folder, pageName(cmd)+".1"), []byte(manPage(cmd, date)), 0o644)
 }
 
 // documented returns the subcommands that the help lists, and that have a man page.
