@@ -150,7 +150,7 @@ func registerChanges(f *pflag.FlagSet, o *run.Options) {
 		f.StringVar(&o.ReadFrom, "read-from", string(targets.ReadPrimary), "which nodes of a cluster answer reads: primary, replica (the replicas of the slot's owner in turn), or any (both)")
 		cli.SetChoices(f, "read-from", targets.ReadPrimary, targets.ReadReplica, targets.ReadAny)
 		f.BoolVar(&o.AllowData, "allow-data", false, "run although the system holds keys; the run does not touch them, and needs additional memory")
-		f.BoolVar(&o.Overwrite, "overwrite", false, "let the run change keys and function libraries that may not be its own, such as existing keys under --key-prefix and keys that scripts name; also let it fail over through Sentinel where it cannot see who else writes")
+		f.BoolVar(&o.Overwrite, "overwrite", false, "let the run change keys and function libraries that may not be its own, such as existing keys under --key-prefix, keys that scripts name, and the recorded names of a replay on an empty server; also let it fail over through Sentinel where it cannot see who else writes")
 		registerAllowEviction(f, &o.AllowEviction)
 		registerPreloadRate(f, &o.PreloadRate)
 		f.BoolVar(&o.Keep, "keep", false, "leave the run's keys on an existing server")

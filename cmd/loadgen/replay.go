@@ -40,8 +40,9 @@ append-only file of each server counts.
 
 The keys of RDB files are restored first, and MONITOR logs are merged by time.
 Each client keeps its order, database, transactions and pipelines, and scripts
-run. Keys keep their names, unless the system holds other keys and the log
-writes: then they get a prefix. The report names what was changed or left out.
+run. On an existing server, a replay that writes puts a prefix before its keys,
+unless the server is empty and you give --overwrite. The report names what was
+changed or left out.
 
 A local system gets a recording's number of nodes, and its settings for
 persistence, eviction and encodings, unless --nodes or --server-arg sets them.

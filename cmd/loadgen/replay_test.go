@@ -50,14 +50,7 @@ func TestReplayLeavesTheTargetAsItWas(t *testing.T) {
 	leaves("db0:keys=50,")
 
 	check(s.admin.FlushAll(ctx).Err())
-	s.run(line, 0, "replay_keys_unexplained") // the script's key could be anybody's
-	leaves("db0:keys=1,")
-
-	check(s.admin.FlushAll(ctx).Err())
-	application := s.admin.Conn()
-	defer application.Close()
-	check(application.Exists(ctx, "k0").Err())
-	s.run(line, 0, "replay_target_in_use")
+	s.run(line, 0, "trace_scripts_replaced") // the script's key would lack the prefix
 	leaves("")
 
 	s.run(line+" --overwrite", 0, "")

@@ -22,7 +22,7 @@ var remedies = map[skip]string{
 	skipConnection: "a replay keeps its connections open, unless --reconnect-every is given",
 	skipNoClients:  "replay from files with the default driver",
 	skipCrossSlot:  "replay on a standalone server, or give the keys a common hash tag",
-	skipUnconfined: "replay on an empty server, or accept that with --overwrite",
+	skipUnconfined: "replay on a local system, or accept that with --overwrite",
 }
 
 // Alteration is a way in which a command is sent otherwise than it was recorded.

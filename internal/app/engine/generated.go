@@ -31,8 +31,8 @@ type generated struct {
 
 // fit takes the prefix off the keys, if the plan and the target allow it. The lock and the
 // probes keep it.
-func (g *generated) fit(ctx context.Context, target targetstate.Target) (notice.List, error) {
-	if g.Unprefixed == nil || g.needsPrefix(ctx, target) {
+func (g *generated) fit(_ context.Context, target targetstate.Target) (notice.List, error) {
+	if g.Unprefixed == nil || g.needsPrefix(target) {
 		return nil, nil
 	}
 	w, err := g.Unprefixed()
@@ -45,11 +45,13 @@ func (g *generated) fit(ctx context.Context, target targetstate.Target) (notice.
 	return nil, nil
 }
 
-func (g *generated) needsPrefix(ctx context.Context, target targetstate.Target) bool {
+// needsPrefix reports whether keys without the prefix could be somebody else's. That is so even
+// on an empty server, to which another client may come later.
+func (g *generated) needsPrefix(target targetstate.Target) bool {
 	if g.Dataset != nil {
 		return !g.Dataset.e.statement.KeepsNames()
 	}
-	return target.Shared() || (target.Attached() && !g.Overwrite && target.CheckUnused(ctx) != nil)
+	return target.Shared() || (target.Attached() && !g.Overwrite)
 }
 
 func (g *generated) traits() traits {

@@ -222,7 +222,7 @@ type Plan struct {
 	// the user has chosen such a load.
 	PreloadAdvice string
 	// Unprefixed, if not nil, compiles the workload without Prefix. A run sends that one to
-	// a target that is known to be empty.
+	// a target that is known to be empty, if Overwrite is set.
 	Unprefixed func() (*workloads.Workload, error)
 	// Reads selects the nodes that answer reads; nil means the primaries.
 	// Run adds the list of replicas to it before it opens the driver for

@@ -125,7 +125,7 @@ func (r *replayed) removeLogKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	notices, err := replayprep.RemoveStrays(ctx, r.Cluster.Access(), topology, &o, r.Overwrite || !r.target.Attached())
+	notices, err := replayprep.RemoveStrays(ctx, r.Cluster.Access(), topology, &o)
 	r.rec.Notices = notice.Merge(r.rec.Notices, notices)
 	return err
 }

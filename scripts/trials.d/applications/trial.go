@@ -164,12 +164,13 @@ type metric struct {
 	Differs bool
 }
 
-// load runs loadgen on the emptied servers. Its verdict on the timing does not matter here.
+// load runs loadgen on the emptied servers, without a key prefix, which would add bytes.
+// Its verdict on the timing does not matter here.
 func load(ctx context.Context, servers trial.Servers, dir string, args ...string) (r run, err error) {
 	if err := reset(servers); err != nil {
 		return r, err
 	}
-	flags := []string{"--target", "redis://" + servers[0].Addr, "--format", "json", "--out", filepath.Join(dir, args[0])}
+	flags := []string{"--target", "redis://" + servers[0].Addr, "--overwrite", "--format", "json", "--out", filepath.Join(dir, args[0])}
 	result, err := trial.Run(ctx, slices.Concat([]string{trial.Program("loadgen")}, args, flags)...)
 	if json.Unmarshal(result.Stdout, &r) != nil || len(r.Imitation) == 0 {
 		return r, errors.Join(fmt.Errorf("loadgen %s reports no workload fidelity", args[0]), err)

@@ -61,10 +61,10 @@ var alterations = [replay.Alterations]struct {
 	subject, text string
 }{
 	replay.ScriptUnknown:    {traceScriptsReplaced, "unknown", "call a script whose text is unknown, or that the system refused" + replaced + "; give its text with --script FILE"},
-	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local or empty system, if its text is known (--script FILE)"},
+	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local system, or on an empty one with --overwrite, if its text is known (--script FILE)"},
 	replay.ScriptExpires:    {traceScriptsReplaced, "expiry", "call a script that sets a time of expiry, which is past by now" + replaced},
 	replay.ScriptCrossSlot:  {traceScriptsReplaced, "slots", "call a script with keys in several slots" + replaced + "; it runs on a standalone server"},
-	replay.FoldedDatabase:   {traceAltered, "databases", "use further databases, whose keys got a prefix that begins like db1: instead; an empty standalone server keeps them apart"},
+	replay.FoldedDatabase:   {traceAltered, "databases", "use further databases, whose keys got a prefix that begins like db1: instead; a standalone server keeps them apart if it is local, or empty and you give --overwrite"},
 	replay.SharedConnection: {traceAltered, "clients", "come from more clients than the replay has connections, and share these; " +
 		"raise --connections, or imitate short connections with --reconnect-every"},
 	replay.GuessedID: {traceAltered, "streams", "name stream entries whose IDs the server makes from its clock; some miss their entry, which may then stay pending"},

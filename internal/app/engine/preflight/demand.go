@@ -47,5 +47,5 @@ func (OfWorkload) samples(r *Run) (commands [][]any, prefix string) {
 }
 
 func (OfWorkload) unprefixedText() string {
-	return "Their names have no prefix, since the system is empty"
+	return "Their names have no prefix, since the system is empty and --overwrite is given"
 }

@@ -1,11 +1,14 @@
 // Package replayprep fits the replay of MONITOR logs to a target. It decides which names the
 // keys get, loads the scripts, and finds the keys that scripts have left. It sends no load.
 //
-//	target                                names of the keys   RDB files
-//	local, or empty and unused            as recorded         restored
-//	empty, but other clients use it       with the prefix     restored under the prefix
-//	holds keys, and the logs only read    as recorded         not read
-//	holds keys, or --key-prefix is given  with the prefix     restored under the prefix
+// Another client may begin to use an existing server at any time, and with the recorded names.
+// So it is not enough that the server is empty: only --overwrite lets a replay write these names.
+//
+//	target                                  names of the keys   RDB files
+//	local, or empty with --overwrite        as recorded         restored
+//	holds keys, and the logs only read      as recorded         not read
+//	empty, and there is nothing to write    as recorded         there are none
+//	any other, or --key-prefix is given     with the prefix     restored under the prefix
 package replayprep
 
 import (
@@ -25,7 +28,6 @@ import (
 )
 
 var (
-	targetInUse     = notice.Define("replay_target_in_use", notice.Warning)
 	keysNotRestored = notice.Define("replay_keys_not_restored", notice.Note, "hits")
 	logMissing      = notice.Define("replay_log_missing", notice.Warning)
 	noSubscribers   = notice.Define("replay_without_subscribers", notice.Warning)
@@ -48,18 +50,12 @@ func Fit(ctx context.Context, o replay.Options, target targetstate.Target, s Set
 	if survey == nil {
 		return o, nil
 	}
-	var notices notice.List
-	ours := !target.Shared()
-	if ours && target.Attached() && !s.Overwrite && (survey.Changes || survey.Keys > 0) {
-		if err := target.CheckUnused(ctx); err != nil {
-			ours = false
-			o.Confined = true
-			notices.Addf(targetInUse, "the system is empty, but %v, so the replay keeps to its key prefix; "+
-				"--overwrite lets it write and delete keys with the recorded names", err)
-		}
-	}
+	ours := !target.Attached() || (!target.Shared() && s.Overwrite)
 	restores := survey.Keys > 0 && (s.GivenPrefix || !target.Shared())
 	o.ReadOnly = !survey.Changes && !restores
+	if target.Attached() && !o.ReadOnly && !s.Overwrite {
+		o.Confined = true
+	}
 	if !s.GivenPrefix && (o.ReadOnly || ours) {
 		o.Prefix = ""
 	}
@@ -76,7 +72,7 @@ func Fit(ctx context.Context, o replay.Options, target targetstate.Target, s Set
 			o.Libraries = survey.Libraries
 		}
 	}
-	return o, append(notices, caveats(&o, s)...)
+	return o, caveats(&o, s)
 }
 
 // mayUseHPEXPIRE reports whether the logs have HEXPIRE, and the target lists its form in milliseconds.

@@ -2,7 +2,6 @@ package replayprep
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -11,26 +10,9 @@ import (
 	"slotbench/internal/base/known"
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/product"
-	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/workloads/replay"
 )
-
-// listing is a target with one client besides the run's, which has the ID 7.
-type listing struct {
-	targets.Cluster
-	client string // "" if CLIENT is forbidden
-}
-
-func (l listing) Command(_ context.Context, _ int, words ...string) (string, error) {
-	switch {
-	case l.client == "":
-		return "", errors.New("NOPERM")
-	case words[1] == "ID":
-		return "7\n", nil
-	}
-	return "id=7 addr=run:1 cmd=client|list\naddr=app:1 " + l.client + "\n", nil
-}
 
 // surveyOf returns the survey of a log with one command.
 func surveyOf(t *testing.T, command string) *replay.Survey {
@@ -47,27 +29,28 @@ func surveyOf(t *testing.T, command string) *replay.Survey {
 }
 
 func TestRecordedNamesNeedATargetOfOurOwn(t *testing.T) {
-	survey := surveyOf(t, `"incr" "k"`)
-	topology := slot.Even(slot.DefaultCount, make([]slot.Node, 1))
+	const writes, reads = `"incr" "k"`, `"get" "k"`
 	for name, c := range map[string]struct {
-		client          string
-		keys            int64
-		overwrite, ours bool
+		command            string
+		restored, keys     int64
+		local, overwrite   bool
+		prefixed, confined bool
 	}{
-		"an exporter":        {client: "id=3 cmd=info", ours: true},
-		"the run's lock":     {client: "id=8 cmd=set", ours: true},
-		"a reader":           {client: "id=3 cmd=get"},
-		"a waiting worker":   {client: "id=3 flags=b cmd=bzpopmin"},
-		"a script":           {client: "id=3 cmd=evalsha"},
-		"a subscriber":       {client: "id=3 flags=P cmd=ping"},
-		"unknown clients":    {},
-		"a reader, consent":  {client: "id=3 cmd=get", overwrite: true, ours: true},
-		"keys, but no users": {client: "id=3 cmd=info", keys: 1},
+		"local":                     {command: writes, local: true},
+		"empty":                     {command: writes, prefixed: true, confined: true},
+		"empty, with consent":       {command: writes, overwrite: true},
+		"empty, and only read":      {command: reads},
+		"empty, restored and read":  {command: reads, restored: 1, prefixed: true, confined: true},
+		"holds keys":                {command: writes, keys: 1, prefixed: true, confined: true},
+		"holds keys, with consent":  {command: writes, keys: 1, overwrite: true, prefixed: true},
+		"holds keys, and only read": {command: reads, restored: 1, keys: 1, confined: true},
 	} {
-		target := targetstate.Target{Cluster: listing{client: c.client}, Topology: topology, Others: targetstate.Others{Total: known.Is(c.keys)}}
-		o, notices := Fit(t.Context(), replay.Options{Survey: survey, Prefix: "run:"}, target, Settings{Overwrite: c.overwrite})
-		if (o.Prefix == "") != c.ours || o.Confined == c.ours || notices.Has(targetInUse) != (!c.ours && c.keys == 0) {
-			t.Errorf("%s: prefix %q, confined %t, %v", name, o.Prefix, o.Confined, notices)
+		survey := surveyOf(t, c.command)
+		survey.Keys = c.restored
+		target := targetstate.Target{About: targets.Description{Launched: c.local}, Others: targetstate.Others{Total: known.Is(c.keys)}}
+		o, _ := Fit(t.Context(), replay.Options{Survey: survey, Prefix: "run:"}, target, Settings{Overwrite: c.overwrite})
+		if (o.Prefix != "") != c.prefixed || o.Confined != c.confined {
+			t.Errorf("%s: prefix %q, confined %t", name, o.Prefix, o.Confined)
 		}
 	}
 }

@@ -20,9 +20,9 @@ import (
 var keysUnexplained = notice.Define("replay_keys_unexplained", notice.Warning)
 
 // RemoveStrays looks for keys that scripts have named otherwise than in the recording, on a target
-// that was empty. Nothing tells them from keys that another client has written since. So they stay,
-// with a notice, unless byPattern allows deleting those with a pattern that the scripts write.
-func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, o *replay.Options, byPattern bool) (notice.List, error) {
+// that was empty, and on which the replay may use any name. It deletes those with a pattern that the
+// scripts write. Any other key stays, with a notice, since another client may have written it.
+func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, o *replay.Options) (notice.List, error) {
 	databases := []int{access.DB}
 	if o.Databases {
 		databases = o.Survey.Databases
@@ -34,7 +34,7 @@ func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, 
 		}
 		options := nodes.ClientOptions(access, node)
 		for _, options.DB = range databases {
-			other, err := removeStraysIn(ctx, options, func(key []byte) bool { return byPattern && o.Survey.ScriptsWrite(key) })
+			other, err := removeStraysIn(ctx, options, o.Survey.ScriptsWrite)
 			if err != nil {
 				return fmt.Errorf("node %s: %w", node.Addr(), err)
 			}
@@ -45,8 +45,7 @@ func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, 
 	var notices notice.List
 	if other := slices.Max(others); other != "" {
 		notices.Addf(keysUnexplained, "the system was empty, and now holds keys such as %.100q; "+
-			"they stay, because the recording does not show whether its scripts or another client wrote them; "+
-			"with --overwrite, a replay on an empty system deletes those that look like its scripts' keys", other)
+			"they stay, because the recording does not show whether its scripts or another client wrote them", other)
 	}
 	return notices, err
 }

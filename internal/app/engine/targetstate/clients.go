@@ -3,42 +3,11 @@ package targetstate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
-	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/keyspec"
-	"slotbench/internal/redis/slot"
 )
-
-// CheckUnused returns an error if another client uses the target, or if a node does not tell.
-// Such a client may write any key at any time, even if the target is empty now. It also
-// returns one if the run must notice a client that comes later.
-func (s Target) CheckUnused(ctx context.Context) error {
-	if s.WatchesWriters {
-		return errors.New("a failover by Sentinel must tell the run's writes from those of other clients")
-	}
-	return fanout.Each(ctx, s.Topology.Nodes, StatsTimeout, func(ctx context.Context, i int, node slot.Node) error {
-		if s.Topology.Slots(i) == 0 {
-			return nil
-		}
-		clients, onlyOthers, err := s.OtherClients(ctx, i)
-		if err != nil {
-			return fmt.Errorf("%s does not list its clients (%w)", node.Addr(), err)
-		}
-		if user := firstUser(clients); user != "" {
-			return fmt.Errorf("the client %s uses %s", user, node.Addr())
-		}
-		for _, client := range clients {
-			isAsker := !onlyOthers && len(clients) == 1
-			if client["cmd"] == "" && !isAsker { // as on Dragonfly
-				return fmt.Errorf("%s does not tell what its client %s does", node.Addr(), client["addr"])
-			}
-		}
-		return nil
-	})
-}
 
 // Client holds the fields of a line of CLIENT LIST.
 type Client map[string]string
@@ -88,16 +57,4 @@ func clientsBefore(list string, own int) (clients []Client) {
 		}
 	}
 	return clients
-}
-
-// firstUser returns the address of a client whose last command used keys or channels, unlike
-// that of an exporter.
-func firstUser(clients []Client) string {
-	for _, client := range clients {
-		command := client.LastCommand()
-		if (command != nil && command.HasKeys()) || client["cmd"] == "exec" || strings.ContainsAny(client["flags"], "xP") {
-			return client["addr"]
-		}
-	}
-	return ""
 }
