@@ -44,9 +44,10 @@ The output is the original's. In a terminal, loadgen's verdict follows. Called
 through a link with the original's name, loadgen runs this command.
 
 A line asks before it writes to a database that may hold an application's keys.
--- --allow-data agrees, also to overwriting keys with the original's own names,
-such as memtier-1 and mylist. Existing keys with names that you chose need
---overwrite too. Keys that earlier lines have left need neither.`
+-- --allow-data agrees. If the line may change an existing key, it needs
+--overwrite too, even for the original's own names, such as memtier-1 and
+mylist. It needs neither if loadgen can prove that its own earlier lines have
+written all keys.`
 
 // linkName returns the name under which loadgen was called, if it is that of a program
 // whose lines it runs. Otherwise it returns "".
@@ -95,7 +96,7 @@ func newForeign(p *program, cmd *cobra.Command, translate func(string, []string)
 	f.BoolVar(&o.printsOnly, "print", false, "run nothing, and print the same as workload files and lines of loadgen run")
 	own := pflag.NewFlagSet("", pflag.ContinueOnError)
 	o.register(own)
-	own.Lookup("allow-data").Usage = "run although the system holds keys, and overwrite those with the original's own names, such as memtier-1 and mylist"
+	own.Lookup("overwrite").Usage = "let the line change existing keys with its names, such as memtier-1 and mylist, and what its scripts and functions may write"
 	own.Lookup("target").Usage = "`system` to measure in place of the line's server, such as local:redis"
 	own.Lookup("target").DefValue = ""
 	cli.SetDefault(own, "nodes", "1, or 3 for a line in cluster mode")
@@ -223,10 +224,6 @@ func (o *compatCommand) applyLine(f *pflag.FlagSet) (words []string, err error) 
 	existing := !f.Changed("target") || o.options.System.Attached()
 	if existing && !o.line.Cluster && !f.Changed("address-only") {
 		words = append(words, "--address-only")
-	}
-	chosenNames := slices.ContainsFunc(o.line.Runs, func(r compat.Run) bool { return !r.WritesFixedNames() })
-	if o.options.AllowData && !o.options.Overwrite && !chosenNames {
-		words = append(words, "--overwrite")
 	}
 	addressed := !f.Changed("target")
 	if err := f.Parse(words); err != nil {

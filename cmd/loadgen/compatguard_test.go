@@ -24,11 +24,14 @@ func TestLineAsksOnlyForOthersKeys(t *testing.T) {
 		"M ", "memtier -p "+port+" -t 1 -c 1 -n 9 --key-maximum 9 --key-pattern S:S --ratio 1:0 ", "B ", "redis-benchmark -p "+port+" -c 1 -n 9 -q ")
 	for _, steps := range []string{
 		"SET user:1 theirs; B -t get; B -t ping; !B -t set; !B publish news x",
-		"SET memtier-1 x; SET key:000000000001 x; RPUSH mylist x; B -t incr; !B del mylist; !M --key-prefix user:",
-		"SET memtier-1 x; SET memtier-config theirs; !M -d 3",
+		"SADD myset theirs; !B -t spop; !B -t spop -- --allow-data; B -t incr -- --allow-data; B -t spop -- --allow-data --overwrite",
+		"SET memtier-1 theirs; !M -d 3; !M -d 3 -- --allow-data; M -d 3 -- --allow-data --overwrite",
+		"SET key:__rand_int__ theirs; !B -t get,mset -- --allow-data",
+		"B -d 3; B -r 9; M -d 3; B -d 3; M -d 3; SADD myset theirs; !B -t spop",
+		"SELECT 1; SET user:1 theirs; SELECT 0; !B -t set; B -t set -- --allow-data; B -t set -- --allow-data",
 		"M --key-prefix user:; B -t get; M --key-prefix user:; B -r 9 set other:__rand_int__ x; SET user:2 theirs; !M --key-prefix user:",
 		"SET user:1 theirs; M --key-prefix user: -- --allow-data --overwrite; !M --key-prefix user:",
-		"SET memtier-1 x; ACL SETUSER default -scan; !M -d 3; ACL SETUSER default +scan",
+		"M -d 3; ACL SETUSER default -scan; !M -d 3; ACL SETUSER default +scan",
 	} {
 		admin.Do("FLUSHALL")
 		for step := range strings.SplitSeq(steps, "; ") {
@@ -73,7 +76,7 @@ func TestLineReplacesOnlyItsOwnLibrary(t *testing.T) {
 	const line = "valkey-benchmark -p PORT -c 1 -n 2 -q -t function_load"
 	s.run(line, exitOK, "")
 	s.run(line, exitOK, "")
-	const own = "#!lua name=benchlib\nredis.register_function('foo1', function() end)\nredis.register_function('mine', function() end)"
+	const own = "#!lua name=benchlib\nredis.register_function('foo1', function() return 'mine' end)\n"
 	if err := s.admin.FunctionLoadReplace(t.Context(), own).Err(); err != nil {
 		t.Fatal(err)
 	}

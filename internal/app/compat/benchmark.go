@@ -284,6 +284,6 @@ func (b *benchmark) addCommand(words []string, input io.Reader) error {
 	if err := b.setLines(spec, lines); err != nil {
 		return err
 	}
-	b.Runs = append(b.Runs, Run{Title: title, Spec: spec, ownCommands: true})
+	b.Runs = append(b.Runs, Run{Title: title, Spec: spec})
 	return firstFault(spec)
 }

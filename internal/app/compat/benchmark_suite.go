@@ -136,9 +136,20 @@ func (b *benchmark) testWorkload(test benchmarkTest) *workloads.Spec {
 // loadFunctions returns the command that loads a library of functions which do
 // nothing.
 func loadFunctions(functions int) []string {
-	library := "#!lua name=benchlib\n"
+	return []string{"FUNCTION", "LOAD", "REPLACE", testLibrary(functions)}
+}
+
+// testLibrary returns the code that valkey-benchmark loads in its own tests.
+func testLibrary(functions int) string {
+	var library strings.Builder
+	library.WriteString("#!lua name=benchlib\n")
 	for i := range functions {
-		library += fmt.Sprintf("redis.register_function('foo%d', function() return 0 end)\n", i+1)
+		fmt.Fprintf(&library, "redis.register_function('foo%d', function() return 0 end)\n", i+1)
 	}
-	return []string{"FUNCTION", "LOAD", "REPLACE", library}
+	return library.String()
+}
+
+// isTestLibrary reports whether code is, byte for byte, a result of testLibrary.
+func isTestLibrary(code string) bool {
+	return code == testLibrary(strings.Count(code, "redis.register_function("))
 }

@@ -91,8 +91,6 @@ type Run struct {
 	// Popped is true if a later run of the line removes what this one adds.
 	Popped bool
 	isTest bool // one of redis-benchmark's own tests
-	// ownCommands is true if the user has written the commands.
-	ownCommands bool
 	// needs holds the earlier runs that have written its keys.
 	needs []*workloads.Spec
 }

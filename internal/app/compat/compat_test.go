@@ -140,12 +140,19 @@ func TestScriptHoldsTheSameWorkloads(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, part := range strings.Split(script, "<<'END'\n")[1:] {
-			file, rest, _ := strings.Cut(part, "\nEND\n")
+			file, _, _ := strings.Cut(part, "\nEND\n")
 			if spec, err := workloads.Parse("file", []byte(file)); err != nil || !reflect.DeepEqual(spec, specs[i]) {
 				t.Errorf("%s: file %d is %+v, %v; want %+v", line, i, spec, err, specs[i])
 			}
-			if strings.Contains(rest, "--gate 'p99 < 1ms' --later\n") != (i > 0) {
-				t.Errorf("%s: run %d is %s", line, i, rest)
+		}
+		_, commands, _ := strings.Cut(script, "\nEND\nloadgen run ")
+		runs := strings.Split(strings.TrimSpace(commands), " &&\n")
+		if len(runs) != len(specs) {
+			t.Errorf("%s: a run would follow one that was refused: %s", line, commands)
+		}
+		for i, run := range runs {
+			if strings.HasSuffix(run, "--gate 'p99 < 1ms' --later") != (i > 0) {
+				t.Errorf("%s: run %d is %s", line, i, run)
 			}
 		}
 	}

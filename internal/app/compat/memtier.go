@@ -91,7 +91,7 @@ func Memtier(args []string, now time.Time) (*Translation, error) {
 		if m.distinct {
 			spec.Commands.Seed = uint64(run * spec.Run.Connections) // the original goes on counting its clients
 		}
-		m.Runs = append(m.Runs, Run{Title: fmt.Sprintf("run %d", run+1), Spec: spec, ownCommands: len(m.commands) > 0})
+		m.Runs = append(m.Runs, Run{Title: fmt.Sprintf("run %d", run+1), Spec: spec})
 	}
 	return &m.Translation, nil
 }

@@ -12,10 +12,12 @@ import (
 )
 
 // Script returns shell commands that write the workloads into files, and run each
-// with the given flags of loadgen run. The runs after the first get later as well.
+// with the given flags of loadgen run. The runs after the first get later as well. These
+// flags may give consent that holds only if the first run was not refused, so a run that fails
+// ends the script.
 func Script(specs []*workloads.Spec, flags, later []string) (string, error) {
 	var script strings.Builder
-	var files []string
+	var files, runs []string
 	for i, spec := range specs {
 		text, err := yaml.MarshalWithOptions(spec, yaml.IndentSequence(true))
 		if err != nil {
@@ -33,7 +35,8 @@ func Script(specs []*workloads.Spec, flags, later []string) (string, error) {
 		if i > 0 {
 			words = append(words, later...)
 		}
-		fmt.Fprintf(&script, "cat > %s <<'END'\n%sEND\n%s\n", shell.Word(file), text, shell.Join(words))
+		fmt.Fprintf(&script, "cat > %s <<'END'\n%sEND\n", shell.Word(file), text)
+		runs = append(runs, shell.Join(words))
 	}
-	return script.String(), nil
+	return script.String() + strings.Join(runs, " &&\n") + "\n", nil
 }

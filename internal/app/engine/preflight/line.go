@@ -15,25 +15,23 @@ import (
 // line needs neither --allow-data nor --overwrite in three cases:
 //
 //   - It only reads.
-//   - It writes only the programs' fixed names, and the database holds no other name.
+//   - The server is empty.
 //   - A receipt shows that earlier lines have written all keys of the database.
 //
-// The keys of earlier lines are protected from eviction like any others.
+// A name proves nothing: an application may have a key named myset too. The keys of earlier
+// lines are protected from eviction like any others.
 type Line struct {
-	// Fixed matches the programs' fixed names of keys, and FixedLibrary is that of their
-	// function library. Both are zero if the user has chosen a name or a command that writes.
-	Fixed        *regexp.Regexp
-	FixedLibrary string
-	// FixedFunction matches the names of the functions in that library.
-	FixedFunction *regexp.Regexp
+	// IsTestLibrary reports whether the code of a function library is what the programs load in
+	// their own tests. Nothing of the user's is lost if a line replaces that.
+	IsTestLibrary func(code string) bool
 	// Writes holds regular expressions for the keys that the line writes.
 	Writes []string
 }
 
-// leftovers is what a line has found in its database.
+// leftovers is what a line has found in its database. It is zero if some keys may be an application's.
 type leftovers struct {
-	names   *regexp.Regexp // matches all keys; nil if some may be an application's
-	receipt *receipt       // nil unless it shows that earlier lines have written the keys
+	receipt *receipt       // shows that earlier lines have written the keys
+	names   *regexp.Regexp // matches all keys
 }
 
 // line returns the Line that the run is a part of, or nil.
@@ -52,12 +50,12 @@ func (s *Statement) lineOnlyReads() bool {
 	return s.run.line() != nil && !s.Writes && !publishes && !MayMakeObjects(w)
 }
 
-// isFixedLibrary reports whether an object is the library that the programs load in their
-// own tests, beside a database that holds no key of an application.
-func (s *Statement) isFixedLibrary(o Object) bool {
-	line := s.run.line()
-	return s.ofBenchmarks && o.Kind == library && o.Name == line.FixedLibrary && len(o.functions) > 0 &&
-		!slices.ContainsFunc(o.functions, func(name string) bool { return !line.FixedFunction.MatchString(name) })
+// isTestLibrary reports whether the run is a part of a Line, and an object that exists is, on
+// every node that has it, the library of the programs' own tests.
+func (r *Run) isTestLibrary(o Object) bool {
+	line := r.line()
+	return line != nil && o.Kind == library &&
+		!slices.ContainsFunc(o.found, func(code string) bool { return !line.IsTestLibrary(code) })
 }
 
 // findLeftovers reports whether the run is a part of a Line whose database holds only keys
@@ -69,7 +67,7 @@ func (s *Statement) findLeftovers(ctx context.Context) bool {
 	case r.line() == nil || uncounted != nil || s.lineOnlyReads():
 		return false
 	case keys == 0: // keys in other databases show that the server is in use
-		return r.line().Fixed != nil || s.others.Finding() == ""
+		return s.others.Finding() == ""
 	}
 	e.mu.Lock()
 	found := e.leftovers
@@ -89,23 +87,20 @@ func (s *Statement) findLeftovers(ctx context.Context) bool {
 	return other == nil
 }
 
-// examineKeys reads the names of all keys, unless one of them may be an application's.
+// examineKeys looks for a receipt, and checks that it covers the names of all keys.
 func (s *Statement) examineKeys(ctx context.Context) *leftovers {
-	r := s.run
-	matchesAll := func(names *regexp.Regexp) bool {
-		other, err := s.otherThan(ctx, names, 0).Get()
-		return other == nil && err == nil
+	kept := readReceipt(ctx, s.run.Earlier.receipts, s.run.Target)
+	if kept == nil {
+		return &leftovers{}
 	}
-	if kept := readReceipt(ctx, r.Earlier.receipts, r.Target); kept != nil {
-		if names, err := kept.pattern(); err == nil && matchesAll(names) {
-			return &leftovers{names: names, receipt: kept}
-		}
+	names, err := kept.pattern()
+	if err != nil {
+		return &leftovers{}
 	}
-	// With both flags, a search for the fixed names would decide nothing.
-	if fixed := r.line().Fixed; fixed != nil && !(r.AllowData && r.Overwrite) && matchesAll(fixed) {
-		return &leftovers{names: fixed}
+	if other, err := s.otherThan(ctx, names, 0).Get(); other != nil || err != nil {
+		return &leftovers{}
 	}
-	return &leftovers{}
+	return &leftovers{receipt: kept, names: names}
 }
 
 // otherThan returns a key that has none of the names, and that no earlier run of the line
@@ -145,13 +140,13 @@ func (e *Earlier) WriteReceipt(ctx context.Context, s *Statement, operations []r
 	if e.expected != nil && !e.expected.addRun(s.run.Workload, operations) {
 		e.expected = nil
 	}
-	if e.expected == nil || !s.Writes || !s.ofBenchmarks {
+	if e.expected == nil || !s.Writes {
 		return
 	}
 	names := e.line.Writes
 	switch {
 	case e.wasEmpty:
-	case e.leftovers != nil && e.leftovers.receipt != nil:
+	case s.ofBenchmarks && e.leftovers != nil && e.leftovers.receipt != nil:
 		names = union(names, e.leftovers.receipt.Names)
 	default:
 		return

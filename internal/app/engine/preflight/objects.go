@@ -35,8 +35,8 @@ type Object struct {
 	exists   bool // a node has such an object before the run
 	stays    bool // the run does not undo its command
 
-	source    string   // of a library that a replay loads
-	functions []string // the names in the library that exists, on all nodes
+	source string   // of a library that a replay loads
+	found  []string // the code of the library that exists, for each node that has it
 }
 
 // String returns the kind and the name.
@@ -148,7 +148,7 @@ func (s *Statement) findObjects(ctx context.Context) {
 			doubt(fmt.Sprintf("loadgen cannot tell whether the system has %s (%v), so the run can neither protect nor remove it", o, err))
 		case o.exists && !o.replaces:
 			continue // the server will refuse the command
-		case o.exists && !r.Earlier.made(o) && !s.isFixedLibrary(o):
+		case o.exists && !r.Earlier.made(o) && !r.isTestLibrary(o):
 			doubt(fmt.Sprintf("the system has %s, which the run would replace", o))
 		}
 		s.Objects = append(s.Objects, o)
@@ -172,13 +172,13 @@ func (r *Run) examine(ctx context.Context, o *Object) error {
 	})
 	for _, own := range found {
 		o.exists = o.exists || own.exists
-		o.functions = append(o.functions, own.functions...)
+		o.found = append(o.found, own.found...)
 	}
 	return fanout.First(err)
 }
 
 // restorer returns the command that brings back what a node has under the object's
-// name now. It also notes the functions of a library.
+// name now. It also notes the code of a library.
 func (o *Object) restorer(ctx context.Context, client redisclient.Client) (undo []string, exists bool, err error) {
 	if o.Kind == index {
 		names, err := client.Do(ctx, "FT._LIST").StringSlice()
@@ -192,11 +192,9 @@ func (o *Object) restorer(ctx context.Context, client redisclient.Client) (undo 
 		if fieldOf(entry, "library_name") != o.Name { // the pattern ignores case
 			continue
 		}
-		functions, _ := fieldOf(entry, "functions").([]any)
-		for _, function := range functions {
-			o.functions = append(o.functions, fmt.Sprint(fieldOf(function, "name")))
-		}
-		return []string{"FUNCTION", "LOAD", "REPLACE", fmt.Sprint(fieldOf(entry, "library_code"))}, true, nil
+		code := fmt.Sprint(fieldOf(entry, "library_code"))
+		o.found = append(o.found, code)
+		return []string{"FUNCTION", "LOAD", "REPLACE", code}, true, nil
 	}
 	return []string{"FUNCTION", "DELETE", o.Name}, false, err
 }
