@@ -51,10 +51,15 @@ func (p *program) takeInventory(ctx context.Context, inputs []string, o backupfi
 	v, err := backupfiles.Take(ctx, inputs, o)
 	if errors.Is(err, errInterrupted) {
 		return nil, fmt.Errorf("%w before any key was counted", errInterrupted)
-	} else if err == nil {
-		p.taken[key] = v
+	} else if err != nil {
+		return nil, err
 	}
-	return v, err
+	if err := p.protectInputs(v.Sources()); err != nil {
+		v.Close()
+		return nil, err
+	}
+	p.taken[key] = v
+	return v, nil
 }
 
 // owners returns the real owners of the slots, or nil if neither --topology nor the inputs tell them.

@@ -54,6 +54,7 @@ type program struct {
 	commandLine shell.Line        // nil if it cannot be repeated without a secret
 	patterns    map[string]string // the word of it that stands for some inputs, by inputsKey
 
+	named     namedFiles
 	taken     inventories
 	described []string      // what they say about the inputs, until a report or a message has shown it
 	inputs    []keyset.Note // what was read
@@ -205,6 +206,7 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 				p.commandLine = nil
 			}
 			p.whole = wantsWhole(cmd.Flags())
+			p.named = filesNamedBy(cmd.Flags())
 			p.progress.SetCommand(doing[cmd.Name()])
 		},
 		PersistentPostRun: func(cmd *cobra.Command, _ []string) {

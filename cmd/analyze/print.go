@@ -17,6 +17,7 @@ import (
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/base/buildinfo"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/base/outfile"
 	"slotbench/internal/text/cli"
@@ -40,7 +41,11 @@ func (o *outputFlags) add(cmd *cobra.Command, tables ...string) {
 	f.StringVar(&o.format, "format", output.Table, human.Enumerate(o.formats, "or"))
 	cli.SetChoices(f, "format", o.formats...)
 	f.StringVar(&o.folder, "out", "", "also write the report in every format into this `folder`")
+	markOutput(f, "out", lists.Map(o.formats, o.fileName)...)
 }
+
+// fileName returns the name of a format's file in the folder.
+func (o *outputFlags) fileName(format string) string { return o.name + fileEnding(format) }
 
 // validate checks the flags. It creates the folder, so that no scan is made in vain.
 func (o *outputFlags) validate(f *faults) {
@@ -64,7 +69,7 @@ func (o *outputFlags) save(r output.Report) error {
 	has := r.FilledFormats()
 	var failed error
 	for _, format := range o.formats {
-		path := filepath.Join(o.folder, o.name+fileEnding(format))
+		path := filepath.Join(o.folder, o.fileName(format))
 		if format == output.Markdown {
 			failed = cmp.Or(failed, o.saveMarkdown(r, path))
 		} else if slices.Contains(has, format) {

@@ -143,6 +143,9 @@ func (p *program) expandRecordings(inputs []string, files func(*recording.Record
 		if err != nil {
 			return nil, err
 		}
+		if err := p.protectInputs(r.Paths()); err != nil {
+			return nil, err
+		}
 		p.notices.Add(r.Notices.Serious()...)
 		expanded = append(expanded, files(r)...)
 		if p.recorded == nil {

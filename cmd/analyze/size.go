@@ -120,6 +120,7 @@ func newSize(p *program) *cobra.Command {
 	f.IntVar(&o.assumed.Replicas, "replicas", 0, "replicas of each primary, for the total of servers and memory")
 	f.StringVar(&o.server, "server", "", "`product` on which the keys of RDB files will be, such as redis-8.8 or valkey-9 (default: the one that wrote them)")
 	f.StringVar(&o.planFile, "save-plan", "", "`file` for the moves that give a new cluster the slots of the answer, for analyze balance --plan")
+	markOutput(f, "save-plan")
 	o.output.add(cmd, "sizes", "slots")
 	addDetails(f)
 	o.reading.addMonitor(f)

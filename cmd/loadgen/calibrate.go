@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/calibrate"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/output"
 )
@@ -65,6 +66,9 @@ func (o *calibrateOptions) run(cmd *cobra.Command) error {
 	format := cmp.Or(o.format, output.Table)
 	if err := checkFormat(format, output.WithTables(calibrate.Tables...)...); err != nil {
 		return err
+	}
+	if err := outfile.CheckNotInput("--out", o.out, inputFiles(cmd.Flags(), &o.options)...); err != nil {
+		return app.Usage(err)
 	}
 	found, err := experiment.Run(cmd.Context(), o.runner, "", &calibrate.Experiment{Options: o.options, Trial: o.trial, File: o.out})
 	if err != nil {

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/pflag"
 
+	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/run"
 	"slotbench/workloads"
 )
@@ -57,4 +59,10 @@ func registerCommands(f *pflag.FlagSet, o *run.Options) {
 	}
 	f.Func("value-file", "`file` whose content is every value", content("file"))
 	f.Func("value-lines", "`file` with a value on each line, such as JSON documents; each write draws one", content("lines"))
+}
+
+// inputFiles returns what the flags of a run name as its inputs. Not each need be a file.
+func inputFiles(f *pflag.FlagSet, o *run.Options) []string {
+	_, values, _ := strings.Cut(o.Content, ":")
+	return append(connflags.Files(f), o.Workload, values, o.Calibration)
 }

@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/buildinfo"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/report"
@@ -50,17 +51,22 @@ func (o *Output) HasFiles() bool {
 	return o.File != "" || o.JSONFile != "" || o.HDRPrefix != "" || o.ClientPrefix != ""
 }
 
-// Check returns an error if a file of the output cannot be written, so that the user
-// learns that before the load. It leaves files as they are.
-func (o *Output) Check() error {
-	paths := []string{o.File, o.JSONFile}
+// Check returns an error if a file of the output cannot be written, or is one of the inputs, so
+// that the user learns that before the load. It leaves files as they are.
+func (o *Output) Check(inputs []string) error {
+	type namedFile struct{ option, path string }
+	files := []namedFile{{"--out-file", o.File}, {"--json-out-file", o.JSONFile}}
 	if o.HDRPrefix != "" {
-		paths = append(paths, o.HDRPrefix+"_FULL_RUN_1.txt")
+		files = append(files, namedFile{"--hdr-file-prefix", o.HDRPrefix + "_FULL_RUN_1.txt"})
 	}
 	if o.ClientPrefix != "" {
-		paths = append(paths, o.clientFile(1, 0, 0))
+		files = append(files, namedFile{"--client-stats", o.clientFile(1, 0, 0)})
 	}
-	for _, path := range paths {
+	for _, named := range files {
+		path := named.path
+		if err := outfile.CheckNotInput(named.option, path, inputs...); err != nil {
+			return err
+		}
 		if info, err := os.Stat(path); path == "" || err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 			continue // a pipe would take the closing for the end of its data
 		}

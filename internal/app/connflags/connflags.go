@@ -57,6 +57,16 @@ func (p *passwordFile) Set(path string) (err error) {
 	return err
 }
 
+// Files returns the paths of the passwords, certificates and keys that the given flags name.
+func Files(f *pflag.FlagSet) (paths []string) {
+	for _, name := range []string{"password-file", "sentinel-password-file", "tls-ca", "tls-cert", "tls-key"} {
+		if f.Changed(name) {
+			paths = append(paths, f.Lookup(name).Value.String())
+		}
+	}
+	return paths
+}
+
 // AccessWords returns the given flags that another command needs to connect to the same
 // servers. None of them holds a secret.
 func AccessWords(f *pflag.FlagSet, tls endpoint.TLS, maps endpoint.AddressRules) (words []string) {

@@ -32,6 +32,7 @@ func (v *Inventory) listArchive(ctx context.Context, path string, nesting int) (
 	if err != nil {
 		return nil, err
 	}
+	v.archives = append(v.archives, path)
 	from, pipe := path, v.pipes[path]
 	if pipe != nil {
 		from = "-"

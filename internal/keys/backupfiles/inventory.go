@@ -75,14 +75,27 @@ type Inventory struct {
 	Notices       notice.List
 	scratch.Space // holds what is unpacked, and has the names for it
 
-	o       Options
-	read    *atomic.Int64 // bytes
-	shards  backup        // one save for each of those among all files
-	args    []string
-	doubts  []string // about inputs that are left out; they become notices when it is known what is read
-	files   []*file
-	pipes   map[string]io.Reader
-	closers []func()
+	o        Options
+	read     *atomic.Int64 // bytes
+	shards   backup        // one save for each of those among all files
+	args     []string
+	doubts   []string // about inputs that are left out; they become notices when it is known what is read
+	files    []*file
+	archives []string // the paths of those that were opened
+	pipes    map[string]io.Reader
+	closers  []func()
+}
+
+// Sources returns the paths of all that the inventory is made of: the arguments, the archives, and
+// the files in folders, even the saves that are left out. It omits the files that are skipped.
+func (v *Inventory) Sources() []string {
+	paths := slices.Concat(v.args, v.archives)
+	for _, f := range v.files {
+		if f.fate != skipped || f.isSave() {
+			paths = append(paths, f.path)
+		}
+	}
+	return paths
 }
 
 // Take makes the inventory of files, folders, archives and pipes. It keeps any other

@@ -20,6 +20,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/base/outfile"
 	"slotbench/internal/load/traffic"
@@ -160,6 +161,11 @@ func (m *Manifest) files() []string {
 		names = append(names, n.Log, n.Dump, n.Before, n.After)
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
+
+// Paths returns the paths of all files of the recording.
+func (r *Recording) Paths() []string {
+	return lists.Map(append(r.files(), ManifestName), r.Path)
 }
 
 // Save writes the manifest, which only its owner may read.
