@@ -96,7 +96,7 @@ func TestReplayRestoresABackup(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(folder, "monitor.log"), []byte(`1700000000.1 [0 127.0.0.1:1] "GET" "user:1"`+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	rec := replayed(t, 0, folder, "--target", "redis://"+target, "--keep")
+	rec := replayed(t, 0, folder, "--target", "redis://"+target, "--keep", "--overwrite")
 	if keys := string(peer.Dial(t, target).Do("KEYS", "user:*")); strings.Count(keys, "user:") != 900 || !rec.Notices.Has(backupfiles.Described) {
 		t.Errorf("the target has %d keys, want 900; notices: %s", strings.Count(keys, "user:"), rec.Notices.Codes())
 	}

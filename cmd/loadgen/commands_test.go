@@ -182,12 +182,13 @@ func TestMemtierLine(t *testing.T) {
 	s.admin.Set(t.Context(), "user:1", "theirs", 0)
 	s.run(load, exitUsage, "-d 7 -- --allow-data")
 	s.run(load+"-- --vs-flag '-P 2'", exitUsage, "the run may overwrite or delete")
-	s.run(load+"--cluster-mode -- --allow-data", exitUsage, "the line is for a cluster")
+	s.run(load+"-- --allow-data", exitUsage, "the run may overwrite or delete")
+	s.run(load+"--cluster-mode -- --allow-data --overwrite", exitUsage, "the line is for a cluster")
 	s.counts(map[string]int{"set": 0})
 
 	s.admin.Do(t.Context(), "ACL", "SETUSER", "u", "on", ">hush", "+@all", "~*")
 	p := s.run("memtier -p PORT -a u:hush -c 3 -t 1 -n 110 --key-minimum 1 --key-maximum 100 --json-out-file out.json --hide-histogram --print-percentiles 75 "+
-		"-- --allow-data --out run --gate 'errors < 0.1%' --gate 'throughput < 1'", exitGate, "p75 Latency")
+		"-- --allow-data --overwrite --out run --gate 'errors < 0.1%' --gate 'throughput < 1'", exitGate, "p75 Latency")
 	s.counts(map[string]int{"set": 30, "get": 300})
 	var out struct {
 		All map[string]struct {

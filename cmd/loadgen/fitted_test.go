@@ -18,7 +18,7 @@ operations:
 original: {requests: 1, commands: -1, bytes_in: 98, bytes_out: 5, socket_reads: -1, nodes: 1}
 `
 
-func TestFittedRunHasAPrefixOnlyNextToOtherKeys(t *testing.T) {
+func TestFittedRunDropsItsPrefixOnlyWithConsent(t *testing.T) {
 	s, file := newSession(t), filepath.Join(t.TempDir(), "fitted.yaml")
 	if err := os.WriteFile(file, []byte(fittedWorkload), 0o600); err != nil {
 		t.Fatal(err)
@@ -30,7 +30,10 @@ func TestFittedRunHasAPrefixOnlyNextToOtherKeys(t *testing.T) {
 		}
 	}
 	line := "run --target redis://ADDR --requests 50 --rate 0 --connections 2 --warmup 0s -w " + file
-	if out := s.run(line+" --format json", 0, `"imitation"`).stdout.String(); strings.Contains(out, "imitation_differs") {
+	s.run(line+" --format json", 0, "each key has the run's prefix")
+	leaves(0)
+
+	if out := s.run(line+" --overwrite --format json", 0, `"imitation"`).stdout.String(); strings.Contains(out, "imitation_differs") {
 		t.Errorf("the run differs on an empty server: %s", out)
 	}
 	leaves(0)
