@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -30,7 +31,7 @@ import (
 type receipt struct {
 	Version int                `json:"version"`
 	Names   []string           `json:"names"` // regular expressions for the keys of the lines
-	Nodes   map[string]witness `json:"nodes"` // by a primary's run_id
+	Nodes   map[string]witness `json:"nodes"` // by a primary's processID
 }
 
 // receiptVersion is the version of the file. A receipt of another version proves nothing.
@@ -152,7 +153,7 @@ func writeReceipt(ctx context.Context, folder string, target targetstate.Target,
 
 // writeEvidence is what the primaries of a target say about their writes.
 type writeEvidence struct {
-	nodes  map[string]witness // of the primaries that hold keys, by run_id
+	nodes  map[string]witness // of the primaries that hold keys, by processID
 	writes writeCounts        // the sum over all primaries
 	path   string             // of the receipt for these server processes and the run's database
 }
@@ -171,16 +172,17 @@ func askWrites(ctx context.Context, folder string, target targetstate.Target) (*
 			return err
 		}
 		info := serverinfo.Parse(text)
-		if info["run_id"] == "" {
+		id := processID(info)
+		if id == "" {
 			return fmt.Errorf("node %s hides its run_id", node.Addr())
 		}
 		keys, uncounted := target.Cluster.Command(ctx, i, "DBSIZE")
 		mu.Lock()
 		defer mu.Unlock()
-		ids = append(ids, info["run_id"])
+		ids = append(ids, id)
 		t.writes.addServer(info)
 		if uncounted != nil || keys != "0" {
-			t.nodes[info["run_id"]] = witnessOf(info)
+			t.nodes[id] = witnessOf(info)
 		}
 		return nil
 	})
@@ -191,6 +193,12 @@ func askWrites(ctx context.Context, folder string, target targetstate.Target) (*
 	sum := sha256.Sum256(fmt.Append(nil, ids, target.Others.DB))
 	t.path = filepath.Join(folder, fmt.Sprintf("%x.json", sum[:12]))
 	return t, nil
+}
+
+// processID returns what identifies a server's process in its INFO, or "". Dragonfly has no
+// run_id, but draws a new replication id at each start.
+func processID(info serverinfo.Info) string {
+	return cmp.Or(info["run_id"], info["master_replid"])
 }
 
 // keylessReads holds commands without keys that change no key.
