@@ -54,9 +54,9 @@ var loadRows = []row{
 		s.run("loadgen repair run --sentinel-password-file password")
 	}},
 	{name: "loadgen replay", rights: "loadgen run, analyze keys, analyze record, " + anyWorkload, on: anywhere, ci: sentinel, check: replay},
-	{name: "loadgen memtier", rights: "loadgen run", on: anywhere, ci: cluster, changes: "^key memtier-",
+	{name: "loadgen memtier", rights: "loadgen run, loadgen memtier", on: anywhere, ci: cluster, changes: "^key memtier-",
 		check: original("memtier -t 1 -c 4 -n 40 --ratio 1:1 --key-maximum 100", "--cluster-mode")},
-	{name: "loadgen redis-benchmark", rights: "loadgen run", on: anywhere, ci: tls, changes: "^key key[:{]",
+	{name: "loadgen redis-benchmark", rights: "loadgen run, loadgen memtier", on: anywhere, ci: tls, changes: "^key key[:{]",
 		check: original("redis-benchmark -t set -c 1 -n 160 -r 100 --seed 1", "--cluster")},
 	{name: "loadgen migrate", rights: "loadgen run, --migrate", on: clusters, check: func(s *site) {
 		const line = "loadgen migrate SYSTEM CONSENT --sizes 100 --rate 300 --preload-rate 0"
