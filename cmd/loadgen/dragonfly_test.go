@@ -21,20 +21,76 @@ import (
 // lossOption is named by the warning that Dragonfly can lose writes in a migration.
 const lossOption = "--journal_omit_redundant_writes=false"
 
-func TestDragonflysLostWritesAreSaidBeforehand(t *testing.T) {
+// lossRemedy is the part of a refusal that names the consent to lost writes.
+const lossRemedy = "add --allow-lost-writes"
+
+// onDragonfly executes a command line in which URL stands for a cluster, and returns all that it prints.
+// It adds --allow-eviction, since the scripted nodes do not report their memory.
+func onDragonfly(t *testing.T, d *scripted.Dragonfly, line string) (code int, text string) {
+	t.Helper()
+	var out, stderr bytes.Buffer
+	args := strings.Fields(strings.ReplaceAll(line, "URL", "redis://"+d.Nodes[0].Addr()))
+	code = execute(append(args, "--allow-eviction", "--out", t.TempDir()), &out, &stderr)
+	return code, strings.Join(strings.Fields(out.String()+" "+stderr.String()), " ")
+}
+
+func TestMigrationsBesideAnApplicationAreRefused(t *testing.T) {
 	d := scripted.StartDragonfly(t, 2, 0)
 	d.Put(0, "b", "value")
-	for line, want := range map[string]int{
-		"run --dry-run --allow-data":                       0,
-		"run --dry-run --allow-data --migrate 5":           1,
-		"run --migrate 5":                                  1, // in the refusal
-		"capacity --dry-run --allow-data --during migrate": 1,
+	for _, line := range []string{
+		"run --target URL --keys 500 --migrate 5",
+		"run --target URL --keys 500 --migrate 5 --overwrite",
+		"migrate --target URL --sizes 10",
+		"capacity --target URL --keys 500 --during migrate",
+		"versus URL URL --keys 500 --migrate 5",
+		"sweep --target URL --keys 500 --vary migrate=0,5",
 	} {
-		var out, stderr bytes.Buffer
-		execute(append(strings.Fields(line), "--target", "redis://"+d.Nodes[0].Addr(), "--keys", "500", "--out", t.TempDir()), &out, &stderr)
-		if text := out.String() + stderr.String(); strings.Count(text, lossOption) != want {
-			t.Errorf("%s: want %d warnings in\n%s", line, want, text)
+		for _, dry := range []string{"", " --dry-run"} {
+			code, text := onDragonfly(t, d, line+" --allow-data"+dry)
+			if (code != exitUsage && dry == "") || !strings.Contains(text, lossRemedy) || strings.Contains(text, lossOption) {
+				t.Errorf("%s%s: exit %d; want a refusal that names the flag, and no warning in\n%s", line, dry, code, text)
+			}
+			if strings.Contains(text, "trial run 1") {
+				t.Errorf("%s%s: a load came before the refusal in\n%s", line, dry, text)
+			}
 		}
+		if code, text := onDragonfly(t, d, line+" --allow-data --allow-lost-writes --dry-run"); code != 0 || strings.Contains(text, lossRemedy) {
+			t.Errorf("%s with the flag: exit %d\n%s", line, code, text)
+		}
+	}
+	if pushed := d.Accepted(); len(pushed) > 0 {
+		t.Errorf("configurations were pushed: %v", pushed)
+	}
+}
+
+func TestWhatCannotLoseAnApplicationsWritesNeedsNoFlag(t *testing.T) {
+	testkit.Long(t)
+	for _, test := range []struct {
+		key, flags string
+		warnings   int
+	}{
+		{key: "b", flags: "--allow-data"},
+		{flags: "--migrate 5", warnings: 1},
+		{key: admin.NewRunPrefix("7") + "b", flags: "--allow-data --migrate 5", warnings: 1},
+	} {
+		d := scripted.StartDragonfly(t, 2, 0)
+		if test.key != "" {
+			d.Put(0, test.key, "value")
+		}
+		code, text := onDragonfly(t, d, "run --target URL --keys 500 --dry-run "+test.flags)
+		if code != 0 || !strings.Contains(text, "The run would begin") || strings.Count(text, lossOption) != test.warnings {
+			t.Errorf("%+v: exit %d\n%s", test, code, text)
+		}
+	}
+}
+
+func TestAcceptedLossesAreNotWarnedOf(t *testing.T) {
+	testkit.Long(t)
+	d := scripted.StartDragonfly(t, 2, 0)
+	d.Put(0, "b", "value")
+	code, text := onDragonfly(t, d, "run --target URL --keys 500 --duration 500ms --warmup 10ms --rate 500 -c 2 --migrate 5 --allow-data --allow-lost-writes")
+	if code != 0 || len(d.Accepted()) == 0 || strings.Contains(text, lossOption) {
+		t.Errorf("exit %d after %d configurations; want a migration without a warning\n%s", code, len(d.Accepted()), text)
 	}
 }
 
@@ -102,6 +158,7 @@ func TestAttachedDragonfly(t *testing.T) {
 func TestRepairOfADragonfly(t *testing.T) {
 	d := scripted.StartDragonfly(t, 2, 0)
 	d.StuckClient = true
+	d.Put(0, "b", "value") // the key of an application must not stop a repair
 	beginMigration(t, d)
 	file := rollbacklog.File{Target: "redis://" + d.Nodes[0].Addr(), Changes: &admin.RunChanges{
 		Schema: admin.ChangesSchema,

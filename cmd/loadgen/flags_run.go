@@ -152,6 +152,7 @@ func registerChanges(f *pflag.FlagSet, o *run.Options) {
 		f.BoolVar(&o.AllowData, "allow-data", false, "run although the system holds keys; the run does not touch them, and needs additional memory")
 		f.BoolVar(&o.Overwrite, "overwrite", false, "let the run change keys and function libraries that may not be its own, such as existing keys under --key-prefix, keys that scripts name, and the recorded names of a replay on an empty server; also let it fail over through Sentinel where it cannot see who else writes")
 		registerAllowEviction(f, &o.AllowEviction)
+		registerAllowLostWrites(f, &o.AllowLostWrites)
 		registerPreloadRate(f, &o.PreloadRate)
 		f.BoolVar(&o.Keep, "keep", false, "leave the run's keys on an existing server")
 		f.BoolVar(&o.Reuse, "reuse", false, "measure on the keys that an earlier run has left with --keep, without a preload, and keep them")
@@ -161,6 +162,10 @@ func registerChanges(f *pflag.FlagSet, o *run.Options) {
 
 func registerAllowEviction(f *pflag.FlagSet, to *bool) {
 	f.BoolVar(to, "allow-eviction", false, "run although the system is full or does not report its memory, so that it may evict keys, also yours; the report counts them")
+}
+
+func registerAllowLostWrites(f *pflag.FlagSet, to *bool) {
+	f.BoolVar(to, "allow-lost-writes", false, "move the slots of a Dragonfly cluster that holds your keys, although Dragonfly can lose acknowledged writes to them")
 }
 
 func registerPreloadRate(f *pflag.FlagSet, to **float64) {

@@ -67,7 +67,7 @@ var notCompared = map[string]string{
 	"it says how to reach the agents":      "join listen token link-ca link-cert link-key",
 	"it says how to read a recording":      "script trace-format max-bad",
 	"it says when to give up":              "connect-timeout outage-limit",
-	"it gives consent":                     "allow-data overwrite allow-eviction",
+	"it gives consent":                     "allow-data overwrite allow-eviction allow-lost-writes",
 	"it acts outside the measurement":      "preload-rate keep reuse",
 	"it chooses what is observed or kept":  "no-wakers no-diagnosis key-names interval label calibration metrics",
 	"assess says which metrics it changes": "key-prefix",

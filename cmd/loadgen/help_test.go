@@ -22,7 +22,7 @@ func TestHelpFitsATerminal(t *testing.T) {
 func TestHelpIsTrue(t *testing.T) {
 	testkit.Long(t)
 	const commands = `1700000000.000001 [0 127.0.0.1:5000] "SET" "a" "1"` + "\n"
-	const existing = "admin-port-offset tls-skip-verify address-only allow-data overwrite allow-eviction keep reuse"
+	const existing = "admin-port-offset tls-skip-verify address-only allow-data overwrite allow-eviction allow-lost-writes keep reuse"
 	helptest.Check(t, helptest.Program{
 		Root:    func(stdout io.Writer) *cobra.Command { return newRoot(newProgram(stdout, io.Discard)) },
 		Refuses: isUsageError,

@@ -115,6 +115,7 @@ a slot did not return.`,
 	f.BoolVar(&e.AllowData, "allow-data", false, "run although the system holds keys; the run does not touch them")
 	registerPreloadRate(f, &e.PreloadRate)
 	registerAllowEviction(f, &e.AllowEviction)
+	registerAllowLostWrites(f, &e.AllowLostWrites)
 	return cmd
 }
 

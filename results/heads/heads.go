@@ -125,7 +125,7 @@ var (
 	// unnamedFlags have their values in the record or in a row of the table, or change no result.
 	unnamedFlags = []string{
 		"target", "nodes", "replicas", "cores", "total-memory", "server-arg", "user", "password-file",
-		"out", "format", "files", "details", "quiet", "gate", "name", "label", "allow-data",
+		"out", "format", "files", "details", "quiet", "gate", "name", "label", "allow-data", "allow-lost-writes",
 	}
 	// reserveFlags appear only if two heads would be the same.
 	reserveFlags = []string{"binary", "strategy"}

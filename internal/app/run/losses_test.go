@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/testkit"
 	"slotbench/targets/nodes/scripted"
 )
 
@@ -20,6 +21,7 @@ type noticeLog struct {
 func (l *noticeLog) Notify(n notice.Notice) { l.codes = append(l.codes, n.Code) }
 
 func TestSessionsOfPartsWarnOfLossesOnceAndBeforehand(t *testing.T) {
+	testkit.Long(t)
 	d := scripted.StartDragonfly(t, 2, 0)
 	var said noticeLog
 	whole := run.NewRunner(&said)

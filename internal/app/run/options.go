@@ -164,6 +164,7 @@ func (o *Options) dropExistingOnly() {
 	o.KeyPrefix = nil
 	o.Overwrite = false
 	o.AllowEviction = false
+	o.AllowLostWrites = false
 }
 
 // Beside returns the options of a command with several targets without those that can only

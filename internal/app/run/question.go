@@ -45,7 +45,7 @@ func (s *Setup) QuestionOf(busy string, statement *preflight.Statement) (Questio
 		return Question{}, nil
 	}
 	s.runner.asked.Store(s.System.Redacted(), true)
-	for _, n := range statement.Exposure.Losses() { // the question has them
+	for _, n := range statement.LossWarnings() { // the question has them
 		s.runner.saidLosses.Store(n.Text, true)
 	}
 	return Question{s.System.Redacted(), statement.Question(busy), flags, statement.Length()}, nil
@@ -121,6 +121,7 @@ func (s *Setup) Warning(ctx context.Context) (string, error) {
 func (q Question) Agreed(o Options) Options {
 	o.AllowData = o.AllowData || slices.Contains(q.Flags, preflight.AllowData)
 	o.AllowEviction = o.AllowEviction || slices.Contains(q.Flags, preflight.AllowEviction)
+	o.AllowLostWrites = o.AllowLostWrites || slices.Contains(q.Flags, preflight.AllowLostWrites)
 	o.OverwriteAsked = slices.Contains(q.Flags, preflight.Overwrite)
 	return o
 }

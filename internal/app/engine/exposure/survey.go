@@ -38,7 +38,7 @@ func Survey(ctx context.Context, target targetstate.Target, migrations []Migrati
 		migrations: migrations, shared: shared, keys: map[slot.Slot]int64{},
 		hasAtomic: slices.Contains(target.About.Can.Strategies, targets.Atomic) && inAllDatabases <= inOwnDatabase, // see nodes.ErrOtherDatabases
 	}
-	if len(migrations) > 0 { // an application may begin to write to an empty cluster too
+	if slices.ContainsFunc(migrations, func(m Migration) bool { return len(m.Moves) > 0 }) {
 		e.losses = product.Named(target.About.Product).MigrationWarnings()
 	}
 	if !shared {

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/engine/exposure"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/app/engine/writers"
+	"slotbench/internal/app/lostwrites"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/keyspec"
@@ -24,9 +25,10 @@ import (
 
 // The flags of consent.
 const (
-	AllowData     = "--allow-data"
-	Overwrite     = "--overwrite"
-	AllowEviction = "--allow-eviction"
+	AllowData       = "--allow-data"
+	Overwrite       = "--overwrite"
+	AllowEviction   = "--allow-eviction"
+	AllowLostWrites = lostwrites.Flag
 )
 
 // Need is a reason why a run must not begin.
@@ -108,6 +110,7 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	s.findForeignKeys(ctx)
 	s.findWriters(ctx)
 	s.Exposure = exposure.Survey(ctx, r.Target, r.Migrations, s.Shared && !s.ofBenchmarks)
+	s.checkLostWrites(ctx)
 	s.findObjects(ctx)
 	s.checkPrefix()
 	s.checkFills()
@@ -189,9 +192,6 @@ func (s *Statement) refusalText() string {
 	fmt.Fprintf(&text, "the run did not begin, and wrote nothing to %s. As planned, it %s", s.run.Target.Name, s.plan(s.PreloadNote()))
 	if risk := s.Exposure.Risk(); risk != "" {
 		text.WriteString(" " + risk)
-	}
-	for _, loss := range s.Exposure.Losses() {
-		text.WriteString(" " + loss.Text)
 	}
 	for _, need := range s.Needs {
 		fmt.Fprintf(&text, "\n- %s: %s", need.Reason, need.Remedy)

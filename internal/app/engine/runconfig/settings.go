@@ -73,6 +73,8 @@ type Settings struct {
 	AllowEviction bool // go on although nodes may evict keys that were there before
 	Keep          bool // leave the run's keys on an attached target
 	Reuse         bool // use the keys that an earlier run has kept, instead of a preload
+	// AllowLostWrites lets slots move although the servers can lose writes to the keys of others.
+	AllowLostWrites bool
 	// PreloadSent says that the workload's preload stands for earlier tests of a line, which an
 	// existing server has had already.
 	PreloadSent bool

@@ -47,15 +47,16 @@ type Experiment struct {
 	Gates           []compare.Gate
 	UndecidedPasses bool // as in versus.Experiment
 
-	Nodes         int
-	Replicas      int
-	Binary        string
-	ServerArgs    []string // of the targets that are launched
-	AdminOffset   int
-	Credentials   endpoint.Credentials
-	PreloadRate   *float64 // as in run.Options
-	AllowData     bool
-	AllowEviction bool
+	Nodes           int
+	Replicas        int
+	Binary          string
+	ServerArgs      []string // of the targets that are launched
+	AdminOffset     int
+	Credentials     endpoint.Credentials
+	PreloadRate     *float64 // as in run.Options
+	AllowData       bool
+	AllowEviction   bool
+	AllowLostWrites bool
 
 	// Confirm, if not nil, asks the user whether to go on despite a warning. It
 	// returns an error unless the user agrees.
@@ -252,6 +253,7 @@ func (e *Experiment) options(s System, strategy string) run.Options {
 	if options.System.Attached() {
 		options.AllowData = e.AllowData
 		options.AllowEviction = e.AllowEviction
+		options.AllowLostWrites = e.AllowLostWrites
 	}
 	_ = s.Change(&options) // check has reported its error
 	options.Strategy = cmp.Or(options.Strategy, strategy)

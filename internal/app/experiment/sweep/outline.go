@@ -46,6 +46,9 @@ func (e *Experiment) outline(ctx context.Context, runner *experiment.Runner, j *
 			return outline, fmt.Errorf("%s: %w", p.Name, err)
 		}
 		outline.Add(p.Name, rounds, statement)
+		if statement.RefusesLosses() {
+			p.lossRefusal = fmt.Errorf("%s: %w", p.Name, statement.Refusal())
+		}
 		parts := statement.Parts()
 		if p.setup.System.Attached() {
 			p.besidesLoad = parts.Keys + parts.Rest

@@ -93,6 +93,11 @@ func (s *series) open() (err error) {
 
 func (s *series) rounds(ctx context.Context) error {
 	s.announceTotal(ctx)
+	for _, p := range s.points { // or else the points that move no slots would load the cluster first
+		if p.lossRefusal != nil {
+			return p.lossRefusal
+		}
+	}
 	if err := s.pilots(ctx); err != nil {
 		return err
 	}

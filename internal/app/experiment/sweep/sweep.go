@@ -79,6 +79,7 @@ type point struct {
 	versus.Side
 	setup       *run.Setup
 	besidesLoad time.Duration // of each run on an existing server; set by outline
+	lossRefusal error         // its migrations need --allow-lost-writes; set by outline
 }
 
 // Prepare implements experiment.Experiment.
