@@ -61,8 +61,11 @@ can saturate a busy server. Slots move only if chance cannot explain the gain.
 in short batches. No node takes more than its maxmemory allows, but the new node
 of a full cache may evict keys as the others do. Ctrl-C stops without leaving a
 slot open. After a crash, start the same command again in the same folder: it
-first closes what was left half moved. On Dragonfly, --apply pushes new cluster
-configurations, so nothing else may push one meanwhile.
+first closes what was left half moved.
+
+On Dragonfly, --apply pushes new cluster configurations, so nothing else may
+push one meanwhile. Dragonfly can lose acknowledged writes when slots move, so a
+cluster that holds your keys needs --allow-lost-writes.
 
 --plan makes the moves of a plan file instead, under the same limits. It can
 fill new nodes and empty old ones. loadgen rehearse writes such a file, and
@@ -74,7 +77,8 @@ closes the open slots; the remaining slots move in the next window.
 
 Exit status: 0 if the cluster is balanced, or there is a plan for it; 1 if the
 cluster could not be read, no plan within the tolerance was found, or not all of
-it could be applied; 2 for an invalid command line.`
+it could be applied; 2 for an invalid command line, or if --allow-lost-writes is
+missing.`
 
 // percentText returns a share as the default of a flag.
 func percentText(share float64) string { return fmt.Sprintf("%g%%", 100*share) }
@@ -127,6 +131,7 @@ func newBalance(p *program) *cobra.Command {
 	f.BoolVar(&o.run.Apply, "apply", false, "move the slots")
 	f.StringVar(&o.planFile, "plan", "", "make the moves in this `file` of loadgen rehearse or analyze plan --emit plan, instead of choosing them")
 	f.BoolVar(&o.run.AcceptDoubts, "accept-doubts", false, "make the moves of --plan even if the file has doubts and they leave the cluster uneven")
+	f.BoolVar(&o.run.AllowLostWrites, "allow-lost-writes", false, "move the slots of a Dragonfly cluster that holds your keys, although Dragonfly can lose acknowledged writes to them")
 	o.times.add(f)
 	f.StringVar(&o.strategyName, "strategy", "auto",
 		"how slots move: atomic, key-by-key, pushed (Dragonfly), or auto (the best that the servers support)")

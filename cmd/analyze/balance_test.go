@@ -149,12 +149,13 @@ func TestBalanceOfDragonfly(t *testing.T) {
 		d.Put(0, key, "value")
 	}
 	args := []string{"balance", d.Nodes[0].Addr(), "--apply", "--tolerance", "5%", "--headroom", "off", "--log", filepath.Join(t.TempDir(), "log")}
+	args = append(args, "--allow-lost-writes")
 	if code, _, stderr := analyze(t, "", append(args, "--strategy", "key-by-key")...); code != exitFailed || len(d.Accepted()) > 0 {
 		t.Errorf("key by key: exit %d: %s", code, stderr)
 	}
 	_, stderr := analyzeOK(t, "", args...)
-	if before, _, _ := strings.Cut(stderr, "migrating "); !strings.Contains(before, "journal_omit_redundant_writes") {
-		t.Errorf("no warning of lost writes before the moves: %s", stderr)
+	if strings.Contains(stderr, "journal_omit_redundant_writes") {
+		t.Errorf("a warning of the losses that the user has accepted: %s", stderr)
 	}
 	var held [2]int
 	for node := range held {
@@ -166,6 +167,36 @@ func TestBalanceOfDragonfly(t *testing.T) {
 	}
 	if held != [2]int{2, 2} {
 		t.Errorf("the nodes hold %v keys: %s", held, stderr)
+	}
+}
+
+func TestBalanceSparesTheWritesOfAnApplication(t *testing.T) {
+	const remedy = "add --allow-lost-writes"
+	for _, test := range []struct {
+		prefix, flags string // the keys are on the first of two nodes
+		code          int
+		said          string
+	}{
+		{"", "--apply", exitUsage, remedy},
+		{"", "--apply --every 1h", exitUsage, remedy},
+		{"", "--apply --dry-run", exitUsage, remedy},
+		{"", "--dry-run", exitUsage, remedy},
+		{"", "--apply --dry-run --allow-lost-writes", 0, "leave out --dry-run"},
+		{"", "", 0, "add --apply to the command, and --allow-lost-writes"},
+		{"", "--apply --when max/mean>5", 0, "Nothing moves, because the slot skew"},
+		{"slotbench:1:", "--apply --dry-run", 0, "can lose acknowledged writes"},
+	} {
+		t.Chdir(t.TempDir()) // for the log
+		d := scripted.StartDragonfly(t, 2, 0)
+		for _, tag := range []string{"{b}", "{c}", "{f}", "{g}"} {
+			d.Put(0, test.prefix+tag, "value")
+		}
+		args := append([]string{"balance", d.Nodes[0].Addr(), "--tolerance", "5%", "--headroom", "off"}, strings.Fields(test.flags)...)
+		code, stdout, stderr := analyze(t, "", args...)
+		text := strings.Join(strings.Fields(stdout+" "+stderr), " ")
+		if code != test.code || !strings.Contains(text, test.said) || len(d.Accepted()) > 0 {
+			t.Errorf("%+v: exit %d after %d configurations: %s", test, code, len(d.Accepted()), text)
+		}
 	}
 }
 

@@ -27,6 +27,9 @@ const (
 
 // apply returns the command line of analyze balance --apply with more flags.
 func (c *balanceCluster) apply(more ...string) []string {
+	if c.server == onDragonfly { // the keys of the trial are an application's
+		more = append([]string{"--allow-lost-writes"}, more...)
+	}
 	return slices.Concat([]string{c.analyze, "balance", c.URL(), "--apply", "--log", c.log}, more, strings.Fields(c.flags))
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/analyze/plan"
+	"slotbench/internal/app/lostwrites"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/clusternodes"
@@ -49,6 +50,8 @@ type Options struct {
 	Plan *rebalance.Plan
 	// AcceptDoubts makes the moves of a Plan with doubts even if they leave the cluster uneven.
 	AcceptDoubts bool
+	// AllowLostWrites moves slots although the servers can lose writes to the keys of others.
+	AllowLostWrites bool
 
 	Strategy targets.Strategy // "" selects the best one
 	Limits   admin.BalanceLimits
@@ -174,7 +177,10 @@ func (o *round) run(ctx context.Context, span rebalance.Span) error {
 	if o.DryRun && report.Plan.SlotsMoved > 0 {
 		err = errors.Join(err, o.checkRights(ctx, false))
 	}
-	report.howToApply = o.howToApply()
+	report.howToApply = o.howToApply(report)
+	if report.losesWrites != nil {
+		err = errors.Join(err, report.refused)
+	}
 	return errors.Join(err, o.host.Print(report), report.ToleranceError(o.plan))
 }
 
@@ -188,12 +194,14 @@ func (o *round) unfinishedError() error {
 }
 
 // howToApply says how a command that only plans becomes one that moves slots.
-func (o *Options) howToApply() string {
+func (o *Options) howToApply(r *Report) string {
 	switch {
 	case o.DryRun && o.Apply:
 		return "leave out --dry-run"
 	case o.DryRun:
 		return "replace --dry-run by --apply"
+	case r.losesWrites != nil:
+		return "add --apply to the command, and " + lostwrites.Flag + " to accept that Dragonfly can lose writes"
 	}
 	return "add --apply to the command"
 }

@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -28,6 +27,7 @@ func (o *round) makePlan(ctx context.Context) (_ *Report, err error) {
 	report, err := o.accuratePlan(ctx)
 	if report != nil {
 		o.judge(report)
+		err = errors.Join(err, o.judgeLostWrites(ctx, report))
 		o.metrics.observePlan(report)
 	}
 	return report, err
@@ -214,7 +214,6 @@ func (o *round) planFrom(ctx context.Context, summary *keyset.Summary, measuredB
 	if o.pushed && planned.Plan.SlotsMoved > 0 {
 		r.Notices.Addf(configurationChanges, "Moving slots changes Dragonfly's cluster configuration, and pushing the old one again would delete "+
 			"the moved keys. Pause whatever manages the cluster, and afterwards give it the new owners (CLUSTER SHARDS).")
-		r.Notices.Add(product.Named("dragonfly").MigrationWarnings()...)
 	}
 	for _, g := range o.giants {
 		n := slotStays.New(g.String() + ". The slot stays.").About(fmt.Sprint("slot ", g.Slot))

@@ -45,6 +45,7 @@ type Report struct {
 	WhyNot string `json:"why_not,omitempty"`
 
 	refused      error  // not nil if WhyNot is a fault, with which --apply fails
+	losesWrites  error  // why the moves need --allow-lost-writes, which the user has not given
 	unsized      uint64 // the keys that count as 0 bytes
 	opensBriefly bool   // a dry run may move slots key by key, and has no warning of one
 	howToApply   string // what to change in a command that only plans; "" with --apply

@@ -217,7 +217,7 @@ func (r *Report) instructions() []human.Line {
 	}
 	lines = append(lines, human.Line{Text: text + ":", Script: r.Command})
 	if r.isPushed() {
-		return append(lines, r.pushedAfterwards())
+		return append(lines, pushedConsent(), r.pushedAfterwards())
 	}
 	if len(r.After) > 0 {
 		lines = append(lines, human.Line{Text: "Then remove the emptied nodes and their replicas" + password + ":", Script: strings.Join(r.After, "\n")})

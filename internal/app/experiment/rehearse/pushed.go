@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/lostwrites"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
@@ -39,6 +40,11 @@ func (e *Experiment) checkSameMigration(s *source) error {
 func (r *Report) pushedJoining() human.Line {
 	return human.Line{Text: fmt.Sprintf(`Start %s with --cluster_mode=yes. Add each to the cluster's current configuration as a shard `+
 		`with empty "slot_ranges" and with its replicas, and push that to all servers (DFLYCLUSTER CONFIG).`, human.Counted(r.newNodes(), "empty server"))}
+}
+
+// pushedConsent names the flag that the command of a report lacks, since only the user can give it.
+func pushedConsent() human.Line {
+	return human.Line{Text: "Dragonfly can lose acknowledged writes when slots move, so that command refuses a cluster with your keys: " + lostwrites.Remedy + "."}
 }
 
 // pushedAfterwards says what is left to do after the moves.

@@ -51,4 +51,7 @@ func TestDragonflyGetsNoCommandsOfRedis(t *testing.T) {
 	if text := fmt.Sprint(r.instructions()); strings.Contains(text, "redis-cli") || !strings.Contains(text, "slot_ranges") || !strings.Contains(text, "emptied") {
 		t.Errorf("the instructions are %s", text)
 	}
+	if text := fmt.Sprint(r.instructions()); !strings.Contains(text, "add --allow-lost-writes") || strings.Contains(r.Command, "--allow-lost-writes") {
+		t.Errorf("the instructions must name the consent, and the command must not give it: %s", text)
+	}
 }
