@@ -91,7 +91,8 @@ loadgen rehearse measures how long a resharding takes, and what clients notice.
   dflycluster       a script with DFLYCLUSTER CONFIG (Dragonfly)
 The first lines of a script say what it needs, such as credentials. It asks
 every node before it changes anything, leaves no slot open if it can avoid that,
-and can be run again.
+and can be run again. Dragonfly can lose acknowledged writes when slots move. If
+it holds your keys, run its script as sh plan.sh --allow-lost-writes.
 
 Exit status: 0 if there is a plan; 1 if an input failed or lacks a node, or if
 no plan within the tolerance was found (the best one is printed); 2 for an

@@ -84,6 +84,10 @@ const dragonflyAbout = `Moves slots by DFLYCLUSTER CONFIG.
 # If it is interrupted, it waits for the running migrations and closes them. Run it
 # again to move the rest.
 #
+# Dragonfly can lose acknowledged writes when slots move. If the cluster holds keys that
+# are not slotbench's, the script moves nothing unless it gets the argument
+# --allow-lost-writes.
+#
 # ADMIN_SHIFT   what to add to a node's port below to get its port for migrations,
 #               which can be its ordinary port or its admin port (default: 0)
 # WAIT          seconds that a migration may take to connect (default: 30)`
@@ -100,7 +104,7 @@ func emitDragonfly(w io.Writer, p *Plan, before *slot.Topology) error {
 			return errOrder
 		}
 	}
-	loss := fmt.Sprintf("echo %s >&2\n", shell.Word("warning: "+product.MigrationLoss))
+	loss := fmt.Sprintf("LOSS=%s\n", shell.Word(product.MigrationLoss))
 	return script{dragonflyAbout, loss + dragonflyScript}.emit(w, p, before)
 }
 

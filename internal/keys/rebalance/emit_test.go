@@ -60,7 +60,7 @@ func TestScriptsRefuseOddAddresses(t *testing.T) {
 // fakeCLI is a shell script that stands in for redis-cli. It simulates two
 // nodes, a and b, running servers that are not available in tests. Its replies
 // were recorded from Dragonfly 1.40.1 and Redis 8.8. $END is the final state of
-// the migrations.
+// the migrations. $KEYS holds the keys of node b; "!" makes it refuse to list them.
 const fakeCLI = `#!/bin/sh
 host=$2
 shift 5
@@ -79,6 +79,8 @@ case "$*" in
 	printf 'slots\n8192\n16383\nnodes\n'; node b 10.0.0.2 master online ;;
 "INFO replication")
 	[ $me = b ] || printf 'role:master\r\nslave0:ip=10.0.0.3,port=6379,state=online,lag=0\r\nslave1:ip=10.0.0.4,port=6379,state=online,lag=0\r\n' ;;
+DBSIZE) if [ $me = a ]; then echo 0; else echo ${KEYS:-} | awk '{ print NF }'; fi ;;
+--scan) [ "$KEYS" != '!' ] && printf '%s\n' $KEYS ;;
 "CLUSTER MYID") [ "$host" = 10.0.0.4 ] && echo h ;;
 "DFLYCLUSTER CONFIG "*migrations*) : > "$LOG.open"; echo OK ;;
 "DFLYCLUSTER CONFIG "*) echo OK ;;
@@ -159,6 +161,32 @@ func TestDragonflyScriptWarnsOfLostWrites(t *testing.T) {
 	}
 }
 
+func TestDragonflyScriptSparesTheWritesOfAnApplication(t *testing.T) {
+	testkit.Long(t)
+	text, err := emitted(t, "dflycluster", "10.0.0.1:6379")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const own = "slotbench:1:0iin:key:5 {slotbench}:balance chosen:{slotbench}:run"
+	for _, test := range []struct {
+		keys, arguments string
+		moves           bool
+	}{
+		{keys: own, moves: true},
+		{keys: own + " user:1"},
+		{keys: "slotbench:mine"},
+		{keys: "!"},
+		{keys: "user:1", arguments: "--allow-lost-writes", moves: true},
+		{arguments: "--dry-run"},
+	} {
+		said, asked, err := runScript(t, "export KEYS='"+test.keys+"'\nset -- "+test.arguments+"\n"+text, "FINISHED", nil)
+		refused := err != nil && strings.Contains(said, "--allow-lost-writes")
+		if refused == test.moves || strings.Contains(asked, "DFLYCLUSTER CONFIG") != test.moves {
+			t.Errorf("%+v: %v\n%s\ncommands sent:\n%s", test, err, said, asked)
+		}
+	}
+}
+
 // TestScriptComparesTheOwners lets every migration complete, while the slots stay on
 // their old nodes.
 func TestScriptComparesTheOwners(t *testing.T) {
@@ -179,8 +207,8 @@ func TestScriptComparesTheOwners(t *testing.T) {
 }
 
 // TestDragonflyMigrationsThatAreOpen runs a Dragonfly script again after it was
-// killed. It must close its own migrations, and must not overwrite the
-// migrations of another program.
+// killed. It must close its own migrations, also beside the keys of an application,
+// and must not overwrite the migrations of another program.
 func TestDragonflyMigrationsThatAreOpen(t *testing.T) {
 	text, err := emitted(t, "dflycluster", "10.0.0.1:6379")
 	if err != nil {
@@ -191,7 +219,7 @@ func TestDragonflyMigrationsThatAreOpen(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	said, asked, err := runScript(t, text, "FINISHED", open)
+	said, asked, err := runScript(t, "export KEYS=user:1\n"+text, "FINISHED", open)
 	if err != nil || !strings.Contains(said, "done: 4 slots") || strings.Contains(asked, `10.0.0.1 DFLYCLUSTER CONFIG [{"slot_ranges":[{"start":0,"end":8191}]`) {
 		t.Errorf("the script's own migrations are open: %v\n%s\n%s", err, said, asked)
 	}

@@ -2,6 +2,11 @@ follow() { :; } # a configuration names the nodes, so no replica takes over by i
 
 ADMIN_SHIFT=${ADMIN_SHIFT:-0}
 WAIT=${WAIT:-30} # seconds that a migration may take to connect
+case $* in
+'') allow_lost_writes='' ;;
+--allow-lost-writes) allow_lost_writes=yes ;;
+*) unlock; fail "$*: the only argument of this script is --allow-lost-writes" ;;
+esac
 
 # replicas prints a line for each replica of each primary: R PRIMARY ID IP PORT HEALTH.
 # A configuration must name them all, because it removes the others.
@@ -167,6 +172,28 @@ settle() {
 Migrations go to the port above plus ADMIN_SHIFT ($ADMIN_SHIFT): that must be the destination's admin port or its ordinary one. Then run this script again."
 }
 
+# holds_others succeeds unless a node lists all its keys, and each is slotbench's own: a
+# lock, or a key under a prefix that a run has chosen. An empty line stands for a failure.
+holds_others() { # node
+	[ "$(at "$1" DBSIZE </dev/null 2>&1)" != 0 ] || return 1
+	{ at "$1" --scan </dev/null || echo; } 2>/dev/null |
+		grep -qv -e '^slotbench:[^:]*:' -e '^{slotbench}:balance$' -e '{slotbench}:run$'
+}
+
+# spare_others ends the script if the migrations could lose the writes of an application.
+spare_others() {
+	i=0
+	while [ "$i" -lt "$NODES" ]; do
+		if holds_others "$i"; then
+			unlock
+			fail "nothing was moved: a migration on Dragonfly can lose acknowledged writes, and $(name "$i") holds keys that are not slotbench's, or cannot list its keys.
+Run this script with the argument --allow-lost-writes if nobody writes while the slots move, or if such writes may be lost."
+		fi
+		i=$((i + 1))
+	done
+	echo "warning: $LOSS" >&2 # an application may still begin to write
+}
+
 leave() {
 	code=$?
 	trap - EXIT
@@ -195,6 +222,8 @@ done
 [ -z "${twice:-}" ] || fail "$twice: one of them has missed a configuration.
 A node deletes the keys of the slots that a configuration takes from it, so none is pushed. Compare CLUSTER NODES on all nodes, and push the right one to those that missed it. The slots of a FINISHED migration (DFLYCLUSTER SLOT-MIGRATION-STATUS) belong to its destination."
 if [ "$LEFT" -gt 0 ]; then
+	# Migrations that an earlier run has begun must be closed in any case.
+	[ -n "$allow_lost_writes" ] || [ "$resumed" != ' ' ] || spare_others
 	trap leave EXIT
 	trap 'exit 130' INT
 	trap 'exit 143' TERM HUP
