@@ -55,9 +55,11 @@ func MissingRules(ctx context.Context, client redisclient.Client, probes [][]any
 }
 
 // MissingKeyByKey returns the ACL rules for commands that the user lacks to move slots key by
-// key. If there are any, the client may be left in a transaction.
+// key.
 func MissingKeyByKey(ctx context.Context, client redisclient.Client) ([]string, error) {
-	return node{client: client}.missingKeyByKey(ctx)
+	asked := node{client: client}.pinned()
+	defer asked.client.Close()
+	return asked.missingKeyByKey(ctx)
 }
 
 // ListsMigrations reports whether a server has atomic migrations, and lets the user list them.
@@ -83,14 +85,14 @@ func (n *Nodes) checkAllowed(ctx context.Context, nodes []node, moves []targets.
 // moves. It lists the keys only if the user lacks AllKeys.
 func (n *Nodes) CheckKeysAllowed(ctx context.Context, moves []targets.Move) error {
 	return n.checkRules(ctx, n.all(), moves, func(ctx context.Context, asked node, slots []slot.Slot) ([]string, error) {
-		if answers, _, err := asked.queueAndDiscard(ctx, [][]any{restoreProbe}); err != nil || missingRule(answers[0]) != AllKeys {
+		if answers, err := asked.queueAndDiscard(ctx, [][]any{restoreProbe}); err != nil || missingRule(answers[0]) != AllKeys {
 			return nil, err
 		}
 		return asked.missingForKeys(ctx, slots, sizedAtOnce, maxExaminedKeys)
 	})
 }
 
-// checkRules calls missing for each node of the moves, with the slots that it gives away.
+// checkRules calls missing for each node of the moves, pinned, with the slots that it gives away.
 func (n *Nodes) checkRules(ctx context.Context, nodes []node, moves []targets.Move,
 	missing func(context.Context, node, []slot.Slot) ([]string, error)) error {
 	slots := map[int][]slot.Slot{} // indexed by owner
@@ -103,6 +105,8 @@ func (n *Nodes) checkRules(ctx context.Context, nodes []node, moves []targets.Mo
 		if slots[i] == nil && !receives[i] {
 			return nil
 		}
+		asked = asked.pinned()
+		defer asked.client.Close()
 		rules, err := missing(ctx, asked, slots[i])
 		if err != nil || len(rules) == 0 {
 			return err
@@ -112,19 +116,12 @@ func (n *Nodes) checkRules(ctx context.Context, nodes []node, moves []targets.Mo
 }
 
 func (n node) missingKeyByKey(ctx context.Context) ([]string, error) {
-	answers, queued, err := n.queueAndDiscard(ctx, movingProbes)
+	answers, err := n.queueAndDiscard(ctx, movingProbes)
 	if err != nil {
 		return nil, err
 	}
-	rules := commandRules(answers)
-	if !queued && slices.Equal(rules, []string{"+asking"}) {
-		rules = nil // only the repair of a broken MIGRATE sends ASKING
-	}
-	if slices.Contains(rules, "+discard") { // the client is still in the transaction
-		return rules, nil
-	}
 	forMarks, err := n.missingToClearMarks(ctx)
-	return append(rules, forMarks...), err
+	return append(commandRules(answers), forMarks...), err
 }
 
 // missingForKeys returns the rule that a node's ACL lacks for moving the first keys of slots.
@@ -144,7 +141,7 @@ func (n node) missingForKeys(ctx context.Context, slots []slot.Slot, slotsPerTri
 		if len(commands) == 0 {
 			continue
 		}
-		if answers, _, err = n.queueAndDiscard(ctx, commands); err != nil {
+		if answers, err = n.queueAndDiscard(ctx, commands); err != nil {
 			return nil, err
 		}
 		for _, answer := range answers {
@@ -157,17 +154,19 @@ func (n node) missingForKeys(ctx context.Context, slots []slot.Slot, slotsPerTri
 }
 
 // queueAndDiscard queues commands after MULTI, where a server checks them but does not count
-// them. It returns their replies, and that to DISCARD. If the user may not use MULTI, queued is
-// false, and the server has carried them out.
-func (n node) queueAndDiscard(ctx context.Context, commands [][]any) (answers []*redisclient.Reply, queued bool, err error) {
-	answers, err = n.pipeline(ctx, CallTimeout, slices.Concat([][]any{{"MULTI"}}, commands, [][]any{{"DISCARD"}}))
-	switch {
-	case err != nil:
-		return nil, false, err
-	case answers[0].Err() != nil:
-		return answers[1 : len(answers)-1], false, nil
+// them. It returns their replies. If the user may not use MULTI, the server has carried them out.
+// The node must be pinned.
+func (n node) queueAndDiscard(ctx context.Context, commands [][]any) ([]*redisclient.Reply, error) {
+	answers, err := n.pipeline(ctx, CallTimeout, slices.Concat([][]any{{"MULTI"}}, commands, [][]any{{"DISCARD"}}))
+	if err != nil {
+		return nil, err
 	}
-	return answers[1:], true, nil
+	last := len(answers) - 1
+	if answers[0].Err() == nil && answers[last].Err() != nil {
+		// The user may not send DISCARD. After that refusal, EXEC drops the transaction, even if it is forbidden too.
+		_, err = n.pipeline(ctx, CallTimeout, [][]any{{"EXEC"}})
+	}
+	return answers[1:last], err
 }
 
 // commandRules returns the rules for the commands that were denied.

@@ -191,7 +191,7 @@ func TestMarksAreClearedOnlyWithTheirRights(t *testing.T) {
 				conn.Text(strings.Fields("ACL SETUSER mover " + rules)...)
 			}
 		}
-		setUser("on >secret ~* resetchannels +@all -multi -exec -cluster|delslots -cluster|addslots")
+		setUser("on >secret ~* resetchannels +@all -multi -exec -discard -cluster|delslots -cluster|addslots")
 		n := New(Options{Cluster: true, Username: "mover", Password: "secret"}, admin.List())
 		defer n.Close()
 		err := n.Movable(t.Context(), movesOf(0, 1, 1))

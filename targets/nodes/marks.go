@@ -137,7 +137,7 @@ func (n node) missingToClearMarks(ctx context.Context) ([]string, error) {
 			rules = append(rules, rule)
 		}
 	}
-	answers, _, err = n.queueAndDiscard(ctx, [][]any{ownerCheck(0), {"CLUSTER", "DELSLOTS", "none"}, {"CLUSTER", "ADDSLOTS", "none"}})
+	answers, err = n.queueAndDiscard(ctx, [][]any{ownerCheck(0), {"CLUSTER", "DELSLOTS", "none"}, {"CLUSTER", "ADDSLOTS", "none"}})
 	if err != nil {
 		return nil, err
 	}
