@@ -11,7 +11,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 )
+
+// LogBeginning is the text with which each run in a log begins.
+const LogBeginning = `{"event":"begin"`
+
+// ErrNoLog means that a file does not begin as a log does.
+var ErrNoLog = errors.New("the file exists, and is not a log")
 
 // Marshal returns the JSON of a value that can always be encoded, because it
 // consists of strings and finite numbers.
@@ -30,12 +37,14 @@ type LogLine interface {
 	Begins() (begins bool, schema int)
 }
 
-// ReadLog reads a log and calls each for every line. The argument writer names
-// the kind of program that writes such logs, and newest is the highest format
-// version that the caller supports. The result size is the total length of the
-// complete lines.
-func ReadLog[Line LogLine](in io.Reader, writer string, newest int, each func(*Line) error) (size int64, err error) {
+// ReadLog reads a log and calls each for every line. The argument newest is the
+// highest format version that the caller supports. The result size is the total
+// length of the complete lines.
+func ReadLog[Line LogLine](in io.Reader, newest int, each func(*Line) error) (size int64, err error) {
 	lines := bufio.NewReaderSize(in, 1<<16)
+	if err := checkBeginning(lines); err != nil {
+		return 0, err
+	}
 	for number := 1; ; number++ {
 		text, err := lines.ReadBytes('\n')
 		if errors.Is(err, io.EOF) {
@@ -50,7 +59,7 @@ func ReadLog[Line LogLine](in io.Reader, writer string, newest int, each func(*L
 		}
 		switch begins, schema := l.Begins(); {
 		case number == 1 && !begins:
-			return size, fmt.Errorf("not the log of a %s: it does not start with a begin event", writer)
+			return size, ErrNoLog
 		case schema > newest:
 			return size, fmt.Errorf("line %d: schema %d is newer than this program, which reads up to %d", number, schema, newest)
 		}
@@ -59,4 +68,18 @@ func ReadLog[Line LogLine](in io.Reader, writer string, newest int, each func(*L
 		}
 		size += int64(len(text))
 	}
+}
+
+// checkBeginning returns ErrNoLog unless a file begins as a log does, as far as it goes.
+// Whoever continues a log cuts off a last line without a newline, as the remains of a
+// killed program. In another file that has no newline, that would be everything.
+func checkBeginning(lines *bufio.Reader) error {
+	beginning, err := lines.Peek(len(LogBeginning))
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	if !strings.HasPrefix(LogBeginning, string(beginning)) {
+		return ErrNoLog
+	}
+	return nil
 }

@@ -134,7 +134,7 @@ func (l *LeftOpen) add(line *MoveLine) {
 // of the complete lines. A partial line may follow them if the balancer was
 // killed.
 func ReadMoveLog(in io.Reader) (left LeftOpen, size int64, err error) {
-	size, err = ReadLog(in, "balancer", MoveLogSchema, func(l *MoveLine) error {
+	size, err = ReadLog(in, MoveLogSchema, func(l *MoveLine) error {
 		left.add(l)
 		return nil
 	})

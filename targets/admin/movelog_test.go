@@ -57,12 +57,25 @@ func TestNodesJoinUntilThePlanEnds(t *testing.T) {
 
 func TestBrokenMoveLogs(t *testing.T) {
 	for text, want := range map[string]string{
-		"hello\n":                  "line 1 does not belong",
-		`{"event":"write"}` + "\n": "does not start with a begin event",
+		"hello\n":                  "is not a log",
+		"a note without a newline": "is not a log",
+		`{"event":"beginning"}`:    "is not a log",
+		`{"event":"write"}` + "\n": "is not a log",
+		line(MoveLine{Event: EventBegin, Run: "a"}) + "hello\n":                "line 2 does not belong",
 		line(MoveLine{Event: EventBegin, Run: "a", Schema: MoveLogSchema + 1}): "newer than this program",
 	} {
 		if _, _, err := ReadMoveLog(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}
+
+// TestLogCutInItsFirstLine reads what a balancer leaves that is killed at its start.
+func TestLogCutInItsFirstLine(t *testing.T) {
+	begin := line(MoveLine{Event: EventBegin, Run: "a", Schema: MoveLogSchema})
+	for length := range len(begin) {
+		if _, size, err := ReadMoveLog(strings.NewReader(begin[:length])); err != nil || size != 0 {
+			t.Errorf("%q: %d bytes and %v, want an empty log", begin[:length], size, err)
 		}
 	}
 }

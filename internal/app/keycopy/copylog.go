@@ -202,5 +202,5 @@ func (l LogLine) Begins() (bool, int) { return l.Event == EventBegin, l.Schema }
 // ReadLog reads a log, calls each for every line, and returns the total length
 // of the complete lines. A partial line may follow them if the copy was killed.
 func ReadLog(in io.Reader, each func(*LogLine) error) (size int64, err error) {
-	return admin.ReadLog(in, "copy", LogSchema, each)
+	return admin.ReadLog(in, LogSchema, each)
 }

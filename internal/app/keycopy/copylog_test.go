@@ -36,9 +36,10 @@ func TestLinesAreReadAsWritten(t *testing.T) {
 
 func TestOtherFilesAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		"{\"event\":\"end\"}\n":                       "not the log of a copy",
-		"key,bytes\n":                                 "line 1",
-		"{\"event\":\"begin\",\"schema\":99}\n":       "newer than this program",
+		"{\"event\":\"end\"}\n":                 "is not a log",
+		"key,bytes\n":                           "is not a log",
+		"a note":                                "is not a log",
+		"{\"event\":\"begin\",\"schema\":99}\n": "newer than this program",
 		"{\"event\":\"begin\",\"schema\":1}\nplain\n": "line 2",
 	} {
 		if _, err := ReadLog(strings.NewReader(text), func(*LogLine) error { return nil }); err == nil || !strings.Contains(err.Error(), want) {
