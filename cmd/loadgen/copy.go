@@ -53,24 +53,24 @@ append-only file, to a running cluster or server. Values, types and times to
 live arrive as they are, also in a cluster with other nodes, and between Redis
 and Valkey. SOURCE may also be a folder or an archive with the backup of a
 cluster or a snapshot of Dragonfly, each file of such a backup, or - for
-standard input. A repeated copy deletes copied keys that SOURCE no longer has.
+standard input. A repeated copy deletes nothing without --delete.
 
-copy changes nothing on the source. It overwrites the target's own keys only if
-you ask for it: by default it stops at the first key that already exists.
+copy changes no key on the source. It overwrites the target's own keys only if
+you ask for it: by default it stops at the first one that has another value.
+If SOURCE has keys outside database 0, it needs --without databases.
 
-After an interruption, start the same command again in the same folder: copy
-learns from its log what it has written, and ends with the same result as a copy
-that was not interrupted. Started after a complete copy, it brings the target up
-to date: it overwrites copied keys that have changed, and deletes those that the
-source no longer has. Only the same servers, or a backup of them that is not
-older, update copied keys, and only a copy with the same filters deletes them.
-With --on-conflict skip, a backup at another path deletes nothing without --log.
-Nor does one that only its keys identify. Keep --assume deleted out of regular
-jobs: with it, an emptied source empties the target.
+copy logs the keys that it writes. To resume a copy, or to bring the target up
+to date, start the same command again in the same folder. It continues the log
+if an equal checksum or id shows that SOURCE is the same, or if --log names it,
+and then updates the copied keys. It deletes none without --delete: if SOURCE
+lacks copied keys, it exits with 1, except with --on-conflict skip. So a nightly
+mirror needs --log and --delete. Keep --assume deleted out of regular jobs: with
+it, an emptied source empties the target.
 
-With --follow, copy then keeps copying the changes on the source until Ctrl-C.
-With --switch, it ends at a moment when clients may switch to the target: the
-source then holds writes, and the target has every acknowledged one.
+With --follow, copy then keeps copying the changes on the source until Ctrl-C,
+or until the source is flushed. With --switch, it ends at a moment when clients
+may switch to the target, which then has every acknowledged write. The source
+stays paused until CLIENT UNPAUSE, unless the copy has left keys behind.
 
 The exit code is 0 only if the target's own answers show that it has every key
 that the filters select, that its replicas have them too, and that --verify
@@ -79,6 +79,7 @@ with 1. Ctrl-C is the regular end of --follow, but not of --switch.`,
 		Example: `  loadgen copy redis://10.0.0.1:6379 redis://10.0.1.1:6379
   loadgen copy dump.rdb 127.0.0.1:6379 --match 'user:*' --dry-run
   loadgen copy redis://old:6379 redis://new:6379 --max-rate 50mb
+  loadgen copy dump.rdb redis://new:6379 --log nightly.jsonl --delete
   loadgen copy redis://old:6379 redis://new:6379 --switch`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
@@ -106,16 +107,18 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.slots, "slot", nil, "copy only keys in these `slots`, such as 0-99,200")
 	f.StringVar(&o.maxRate, "max-rate", "", "maximum `bytes` to read and write per second, such as 50mb")
 	f.StringVar(&o.maxLatency, "max-latency", "auto", "while others use the source, slow down if its p99 latency exceeds this `time`, such as 5ms, or this share of its latency before the copy; auto: only leave most of a busy source's time to its clients; off: never")
-	f.StringVar(&o.onConflict, "on-conflict", string(keycopy.Fail), "what to do if the target has a `key` already: fail, skip or replace")
+	f.StringVar(&o.onConflict, "on-conflict", string(keycopy.Fail), "what to do if the target has a `key` with another value: fail, skip or replace")
 	cli.SetChoices(f, "on-conflict", keycopy.Fail, keycopy.Skip, keycopy.Replace)
+	f.BoolVar(&o.job.Options.Delete, "delete", false, "delete keys that an earlier copy wrote and that the source no longer has, and let --follow pass on a flush; for a backup, it needs --log")
 	f.BoolVar(&o.job.Options.DryRun, "dry-run", false, "read everything, and say what would be copied, but write nothing")
 	f.BoolVar(&o.job.Options.Verify, "verify", false, "read the source again after the copy, and compare every copied value and expiry")
 	f.BoolVar(&o.follow, "follow", false, "keep copying the changes on the source until Ctrl-C")
 	f.BoolVar(&o.switches, "switch", false, "follow changes, then pause the source's writes so that clients can switch to the target")
 	f.BoolVar(&o.job.Options.AllowEviction, "allow-eviction", false, "read a nearly full source even if a replication backlog or a huge value may evict keys or make it refuse writes")
 	f.DurationVar(&o.switchLimits.MaxLag, "max-lag", time.Second, "with --switch: how far the target may be `behind` when the source's writes are held")
-	f.DurationVar(&o.switchLimits.Pause, "max-pause", 10*time.Second, "with --switch: `time` for which the source holds writes while the rest is copied, and again while clients switch")
-	f.StringSliceVar(&o.job.Options.Without, "without", nil, "with --switch: `features` that the target lacks and that clients do not need: "+strings.Join(keycopy.Needs(), ", "))
+	f.DurationVar(&o.switchLimits.Pause, "max-pause", 10*time.Second, "with --switch: `time` for which the source holds writes while the rest is copied; if keys are left behind, also the time that clients have to switch")
+	f.StringSliceVar(&o.job.Options.Without, "without", nil, "`features` of the source that clients do not need on the target: "+
+		strings.Join(keycopy.Needs(), ", ")+"; all but databases matter only with --switch")
 	cli.SetChoices(f, "without", keycopy.Needs()...)
 	f.StringSliceVar(&o.job.Options.Assume, "assume", nil, "`facts` to take for granted: deleted, that keys which a restarted or "+
 		"emptied source lacks were deleted on purpose; replicated, that the target's replicas have everything; "+
@@ -160,8 +163,8 @@ func (o *copyOptions) readSides(args []string, given func(string) bool) (err err
 		}
 		return err
 	}
-	if o.job.Options.Snapshot != "" || given("log") {
-		return app.Usagef("--undo replaces what a copy has written: --snapshot and --log do not apply")
+	if o.job.Options.Snapshot != "" || given("log") || o.job.Options.Delete {
+		return app.Usagef("--undo replaces what a copy has written: --snapshot, --log and --delete do not apply")
 	}
 	var target string
 	if o.job.Source, target, err = sides.Replaced(o.undo); err != nil {
@@ -182,8 +185,10 @@ func (o *copyOptions) checkCombination(given func(string) bool) error {
 		return app.Usagef("--follow and --switch require a running source, not a file")
 	case (o.follow || o.switches) && o.job.Options.DryRun:
 		return app.Usagef("--dry-run cannot be combined with --follow or --switch")
-	case !o.switches && (given("max-lag") || given("max-pause") || given("without")):
-		return app.Usagef("--max-lag, --max-pause and --without require --switch")
+	case !o.switches && (given("max-lag") || given("max-pause")):
+		return app.Usagef("--max-lag and --max-pause require --switch")
+	case !o.switches && slices.ContainsFunc(o.job.Options.Without, func(what string) bool { return what != keycopy.Databases }):
+		return app.Usagef("without --switch, --without takes only %s", keycopy.Databases)
 	case o.switches && (o.switchLimits.MaxLag <= 0 || o.switchLimits.Pause < time.Second):
 		return app.Usagef("want a --max-lag above 0 and a --max-pause of 1s or more")
 	case o.job.Source.URL == o.job.Target:

@@ -130,7 +130,7 @@ func TestUsageErrors(t *testing.T) {
 		{[]string{"copy", "h:1", "h:2", "--type", "table"}, "--type"},
 		{[]string{"copy", "h:1", "h:2", "--slot", "99999"}, "--slot"},
 		{[]string{"copy", "h:1", "h:2", "--max-lag", "1s"}, "require --switch"},
-		{[]string{"copy", "h:1", "h:2", "--without", "users"}, "require --switch"},
+		{[]string{"copy", "h:1", "h:2", "--without", "users"}, "takes only databases"},
 		{[]string{"copy", "h:1", "h:2", "--switch", "--without", "keys"}, "databases, functions, users"},
 		{[]string{"copy", "h:1", "h:2", "--follow", "--dry-run"}, "cannot be combined with --follow"},
 		{[]string{"copy", "usage_test.go", "h:2", "--switch"}, "require a running source"},

@@ -2,7 +2,7 @@
 // another source, may have written it since. Before a key of an earlier copy is
 // overwritten or deleted, its value on the target is therefore compared with the
 // values in the log. A copy that follows its source does the same for its own keys, with
-// the last values that it has sent. needsLook has the one exception.
+// the last values that it has sent.
 
 package keycopy
 
@@ -51,6 +51,11 @@ func (s *targetValue) shows(v version) bool {
 	shortened := s.cut && v.expireMillis > s.expireMillis
 	expiryFits := shortened || sameExpiry(s.expireMillis, v.expireMillis, relativeShiftMillis)
 	return expiryFits && v.value.Becomes(s.value, s.nowMillis, relativeShiftMillis)
+}
+
+// equals reports whether the target is known to have the value and expiry of an item.
+func (s *targetValue) equals(i *item) bool {
+	return !s.absent && !s.hidden && s.shows(i.version())
 }
 
 // authorOf decides who has written a key, given the values that copies have sent.
@@ -112,7 +117,8 @@ func (c *copying) readTargetValue(target *redirectingClient, name, payload []byt
 	}
 	s := c.targetValueOf(name, payload)
 	millis, err := target.expiry(name, c.targetClock(name))
-	if err != nil && !isTemporary(err) && (slices.Contains(c.Assume, AssumeUnchanged) || c.owned.isFollowed(name)) {
+	mayStayHidden := slices.Contains(c.Assume, AssumeUnchanged) || c.owned.isFollowed(name) || c.OnConflict == Replace
+	if err != nil && !isTemporary(err) && mayStayHidden {
 		return targetValue{hidden: true}, nil
 	}
 	s.expires(millis, c.to.product.MaxTTL)
@@ -206,68 +212,82 @@ func (c *copying) atOwners(ctx context.Context, names [][]byte, do func(*link, *
 }
 
 // author returns who has written a key of the copy.
-func (c *copying) author(name []byte, s *targetValue) author {
+func (c *copying) author(name []byte, s *targetValue) (who author) {
+	at := c.owned.hash(name)
 	if c.owned.isFollowed(name) {
-		return c.authorOfFollowed(name, s)
+		who = authorOf(s, c.owned.sent.of(at), false)
+		if older := c.wentBack[at]; who == byOthers && older != nil {
+			who = authorOf(s, older, true)
+		}
+	} else {
+		who = authorOf(s, c.owned.history.of(at), c.target.Suspect.has(slot.Of(name)))
 	}
-	who := authorOf(s, c.owned.history.of(c.owned.hash(name)), c.target.Suspect.has(slot.Of(name)))
 	if who == byUnknown && slices.Contains(c.Assume, AssumeUnchanged) {
 		return byCopy
 	}
 	return who
 }
 
-// authorOfFollowed returns who has written a key since this run did. A doubt does not end
-// the run: the value then counts as the copy's, but the snapshot saves it.
-func (c *copying) authorOfFollowed(name []byte, s *targetValue) author {
-	who := authorOf(s, c.owned.sent.of(c.owned.hash(name)), false)
-	wentBack := who == byOthers && c.target.Suspect.has(slot.Of(name)) // perhaps to a value that is forgotten
-	if who != byUnknown && !wentBack {
-		return who
+// recallValues sets c.wentBack. A copy that follows its source remembers only the last values that it has
+// written, so after a restart or a failover of the target, older ones would pass for those of clients.
+func (c *copying) recallValues() error {
+	if !c.Follow || c.target.Suspect.isEmpty() {
+		return nil
 	}
-	if !slices.Contains(c.Assume, AssumeUnchanged) {
-		c.snapshot.expire(name)
-	}
-	return byCopy
+	c.wentBack = map[uint64][]version{}
+	return c.journal.earlier(func(k LogKey) error {
+		if c.target.Suspect.has(slot.Of(k.Name)) && c.owned.isFollowed(k.Name) {
+			at := c.owned.hash(k.Name)
+			c.wentBack[at] = append(c.wentBack[at], k.version())
+		}
+		return nil
+	})
 }
 
-// needsLook reports whether writing an item would overwrite a value that others may
-// have written. there reports whether the target has the key.
+// needsLook reports whether the target's value decides what becomes of an item. there
+// reports whether the target has the key.
 func (c *copying) needsLook(i *item, there bool) bool {
+	inherited := c.owned.isInherited(i.key)
 	switch {
-	case c.owned.isFollowed(i.key):
-		// A DUMP for each change would slow down every copy. So without a
-		// snapshot, it looks only at a key that should not be there.
-		if !there || (c.snapshot == nil && c.owned.livesAt(i.key, time.Now().UnixMilli()+c.targetClock(i.key))) {
-			return false
-		}
-	case !c.owned.isInherited(i.key):
-		return false
 	case !there:
-		c.owned.confirm(i.key)
+		if inherited {
+			c.owned.confirm(i.key)
+		}
 		return false
+	case inherited: // even if the source has not changed it, a client or a copy with another log may have
+		return !c.onlyAdds
+	case c.owned.isFollowed(i.key):
+		return !c.owned.isUnchanged(i) || c.target.Suspect.has(slot.Of(i.key))
 	}
-	return !c.owned.isUnchanged(i) || c.target.Suspect.has(slot.Of(i.key))
+	return !c.owned.has(i.key) && c.OnConflict != Skip // an equal value is no conflict
 }
 
 // settleOwner decides whether the key of an item stays the copy's. If it does not,
 // judge treats it like any other key of the target.
 func (c *copying) settleOwner(i *item, s *targetValue) error {
+	i.equal = s.equals(i)
+	if !c.owned.has(i.key) {
+		return nil
+	}
 	who := c.author(i.key, s)
 	followed := c.owned.isFollowed(i.key)
-	if (who == byUnknown || (who == byOthers && followed)) && !s.hidden && s.shows(i.version()) {
+	if i.equal {
 		who = byCopy // writing the same value loses nothing
 	}
+	checkable := !s.hidden && i.version().value.Sum != 0
+	// With Skip, giving up every key that cannot be checked would silently stop the following.
+	mustKnow := !c.OnConflict.resolves() || (followed && c.OnConflict == Skip)
 	switch {
 	case who == byCopy, who == byNobody:
 		if who == byCopy && !followed { // the target keeps this value until the write succeeds
 			c.owned.sent.push(c.owned.hash(i.key), version{sum: s.sums[0], value: s.value, expireMillis: s.expireMillis})
 		}
 		c.owned.confirm(i.key)
-	case who == byUnknown && !c.OnConflict.resolves() && !c.DryRun:
-		return fmt.Errorf("the target already has the key %.200q, and %s. If no client has written to copied keys, pass --assume %s. "+
-			"Otherwise --on-conflict skip keeps the target's value, and --on-conflict replace takes the source's",
-			i.key, unprovedText, AssumeUnchanged)
+	case who == byUnknown && !checkable && c.owned.isUnchanged(i) && !c.target.Suspect.has(slot.Of(i.key)): // it is not written
+	case who == byUnknown && mustKnow && !c.DryRun:
+		return fmt.Errorf("the target already has the key %.200q, and %s. %s. %s", i.key, unprovedText,
+			c.CommandLine.to("go on if no client has written to copied keys", "--assume", AssumeUnchanged),
+			c.CommandLine.to("take the source's values in any case", "--on-conflict", string(Replace)))
 	default:
 		c.owned.release(i.key)
 		c.uncount(i) // if this is a second attempt
@@ -278,7 +298,7 @@ func (c *copying) settleOwner(i *item, s *targetValue) error {
 	return nil
 }
 
-const unprovedText = "the log cannot show that an earlier copy wrote the value, or the target refuses DUMP"
+const unprovedText = "the log cannot show that a copy wrote the value, or the target refuses DUMP"
 
 // settleBatch calls settleOwner for the keys of a batch that need it.
 func (w *writer) settleBatch(b *batch) error {
@@ -317,18 +337,13 @@ func (w *writer) settleSingle(i *item, there bool) (err error) {
 }
 
 // withoutOthers looks at keys that the source no longer has, and gives up those
-// that others have written. It leaves out those that were copied with other filters
-// or another log. It returns the rest, and which of them are in doubt.
+// that others have written. It returns the rest, and which of them are in doubt.
 func (c *copying) withoutOthers(ctx context.Context, names [][]byte) (rest [][]byte, doubtful map[string]bool, err error) {
 	var toCheck [][]byte
 	for _, name := range names {
-		switch {
-		case c.owned.hasTie(name, borrowed):
-		case c.owned.hasTie(name, otherFilters):
-			c.filtered.add(name)
-		case c.owned.isInherited(name), c.owned.isFollowed(name):
+		if c.owned.isInherited(name) || c.owned.isFollowed(name) {
 			toCheck = append(toCheck, name)
-		default:
+		} else {
 			rest = append(rest, name)
 		}
 	}
@@ -372,16 +387,17 @@ func (c *copying) warnOfKept() {
 			"copied (%d), such as %.200q", c.theirs.keys, c.theirs.example))
 		c.theirs = tally{}
 	}
-	if c.filtered.keys > 0 {
-		c.warn(filteredKeysKept.Newf("keys that the source no longer has stay on the target, because they were copied with other filters "+
-			"(%d), such as %.200q", c.filtered.keys, c.filtered.example))
-		c.filtered = tally{}
+	if c.surplus.keys > 0 && c.OnConflict == Skip {
+		c.warn(lackedKeysKept.Newf("copied keys that the source no longer has stay on the target (%d), such as %.200q. %s",
+			c.surplus.keys, c.surplus.example, c.CommandLine.to("delete them", c.deleteFlags()...)))
+		c.surplus = tally{}
 	}
 	if c.DryRun {
-		for _, f := range judgeDone(&facts{lost: c.lost, unproved: c.unproved}) {
+		for _, f := range judgeDone(c.keptFacts()) {
 			c.warn(wouldFail.New(f.text))
 		}
 		c.lost = tally{}
+		c.surplus = tally{}
 		c.unproved = tally{}
 	}
 }

@@ -34,13 +34,13 @@ func TestWrittenByOthers(t *testing.T) {
 		target.Text("FLUSHALL")
 		source.Text("MSET", "changed", "v", "deleted", "v", "ours", "v", "ours:deleted", "v")
 		source.Text("SET", "lock", "v", "EX", "3600")
-		o := logged(t)
+		o := mirroring(t)
 		mustCopy(t, from, to, o)
 		target.Text("MSET", "changed", "own", "deleted", "own")
 		target.Text("SET", "lock", "v", "EX", "7200")
 		source.Text("MSET", "changed", "new", "ours", "new")
 		source.Value("DEL", "deleted", "lock", "ours:deleted")
-		if s := mustCopy(t, from, to, Options{Log: o.Log, DryRun: true}); s.Deleted != 1 || s.Kept != 1 || s.Keys != 1 {
+		if s := mustCopy(t, from, to, Options{Log: o.Log, Delete: true, DryRun: true}); s.Deleted != 1 || s.Kept != 1 || s.Keys != 1 {
 			t.Errorf("dry run: %+v, want one key each to be deleted, kept and copied", s)
 		}
 		target.wantKeys(5)
@@ -86,7 +86,7 @@ func TestOwnValuesInOtherEncodings(t *testing.T) {
 		}
 		source.Value(large...)
 		from, to := Running(source.nodes()), target.nodes()
-		o := logged(t)
+		o := mirroring(t)
 		mustCopy(t, from, to, o)
 		for i, key := range source.Value("KEYS", "*").Elems {
 			if i%3 == 0 && key.Text != "large" && !strings.HasPrefix(key.Text, "stream:") {
@@ -107,7 +107,7 @@ func TestUnprovedKeys(t *testing.T) {
 	from, to := Running(source.nodes()), target.nodes()
 	keys := []string{"ours", "ours:deleted", "changed", "deleted"}
 	source.Text("MSET", "ours", "v", "ours:deleted", "v", "changed", "v", "deleted", "v")
-	o := logged(t)
+	o := mirroring(t)
 	mustCopy(t, from, to, o)
 	text, err := os.ReadFile(o.Log)
 	if err == nil {
@@ -119,7 +119,10 @@ func TestUnprovedKeys(t *testing.T) {
 	target.Text("MSET", "changed", "own", "deleted", "own")
 	source.Text("SET", "ours", "new")
 	source.Value("DEL", "ours:deleted", "deleted")
+	refused(t, from, to, o, "--assume unchanged")
+	target.Text("SET", "changed", "v")
 	incomplete(t, from, to, o, `(1), such as "deleted"`)
+	target.Text("SET", "changed", "own")
 	source.Text("SET", "changed", "new")
 	refused(t, from, to, o, "--assume unchanged")
 	target.wantValues("new  own own", keys...)
@@ -186,7 +189,7 @@ func TestWrittenByOthersWhileFollowing(t *testing.T) {
 		want, undone string // undone is "" without a snapshot
 		replaced     int64
 	}{
-		"skip":                 {rule: Skip, want: "new own own new "},
+		"skip":                 {rule: Skip, want: "own own own new "},
 		"skip with a snapshot": {rule: Skip, want: "own own own new ", undone: "own own own new "},
 		"replace":              {rule: Replace, want: "new own new new ", undone: "own own own new ", replaced: 2},
 	} {
@@ -201,7 +204,7 @@ func TestWrittenByOthersWhileFollowing(t *testing.T) {
 			}
 			_, end := startFollowing(t, Running(source.nodes()), target, o)
 			source.Value("DEL", "recreated")
-			for range followedVersions + 1 {
+			for range 3 {
 				source.Value("APPEND", "ours", "v")
 				awaitLastChange(t, source, target)
 			}

@@ -223,6 +223,14 @@ func (f *flushes) any() bool {
 	return len(f.nodes) > 0
 }
 
+// has reports whether a slot is among those to take.
+func (f *flushes) has(s slot.Slot) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	_, flushed := f.nodes[s]
+	return flushed
+}
+
 // take returns the slots and removes them.
 func (f *flushes) take() map[slot.Slot]string {
 	f.mu.Lock()
@@ -233,7 +241,7 @@ func (f *flushes) take() map[slot.Slot]string {
 }
 
 // copyFlushed copies the emptied slots again. Keys that the source has deleted
-// are deleted on the target.
+// are deleted on the target, or else end the copy.
 func (f *follower) copyFlushed(ctx context.Context) error {
 	flushed := f.flushes.take()
 	if len(flushed) == 0 {
@@ -251,6 +259,9 @@ func (f *follower) copyFlushed(ctx context.Context) error {
 			_, empty := flushed[slot.Of(name)]
 			return empty && f.c.picks(name) && f.c.owned.has(name)
 		}, func(names [][]byte) error {
+			if err := f.refuseFlushed(ctx, names); err != nil {
+				return err
+			}
 			return f.copy(ctx, lists.Map(names, func(name []byte) string { return string(name) }))
 		})
 	}
@@ -258,6 +269,19 @@ func (f *follower) copyFlushed(ctx context.Context) error {
 		for s, addr := range flushed {
 			f.flushes.add(addr, []slot.Range{{First: s, Last: s}})
 		}
+	}
+	return err
+}
+
+// refuseFlushed returns an error if copying some keys of emptied slots would delete one, which needs Options.Delete.
+func (f *follower) refuseFlushed(ctx context.Context, names [][]byte) error {
+	if f.c.Delete {
+		return nil
+	}
+	names = slices.DeleteFunc(slices.Clone(names), func(name []byte) bool { return !f.c.expects(name) && !f.c.owned.isLeft(name) })
+	there, err := f.from.askEach(ctx, wordExists, names)
+	if at := slices.Index(there, 0); err == nil && at >= 0 {
+		return f.errFlushed(fmt.Sprintf("slot %d of the source was flushed", slot.Of(names[at])))
 	}
 	return err
 }

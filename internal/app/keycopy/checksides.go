@@ -54,6 +54,8 @@ func (c *copying) checkSides(ctx context.Context, from Source) (err error) {
 		if err := c.refuseSwitch(ctx, source); err != nil {
 			return err
 		}
+	} else if err := c.warnIfDry(c.checkDatabases(ctx, source)); err != nil {
+		return err
 	}
 	c.warnAboutEviction(ctx, source, has.infos)
 	if err := c.warnIfDry(c.checkRoom(ctx, source, has)); err != nil || !isRunning {
@@ -75,7 +77,7 @@ func (c *copying) checkReplicasVisible(ctx context.Context) error {
 	primaries, err := c.to.readPrimaries(ctx)
 	for _, p := range primaries {
 		if _, hidden := p.replicas.Get(); hidden != nil {
-			return errHiddenReplicas(p.Node, hidden)
+			return errHiddenReplicas(p.Node, hidden, c.CommandLine)
 		}
 	}
 	return err
@@ -90,7 +92,8 @@ func (c *copying) checkSourceFits(source running, from side) error {
 		}
 		if cost, grave := memoryfit.BacklogCost(node.Addr(), from.infos[i]); cost != "" && c.Follow {
 			if grave && !c.AllowEviction {
-				return fmt.Errorf("source: %s: raise its maxmemory, copy without --follow and --switch, or accept that with --allow-eviction", cost)
+				return fmt.Errorf("source: %s: raise its maxmemory, or copy without --follow and --switch. %s",
+					cost, c.CommandLine.to("accept that", "--allow-eviction"))
 			}
 			c.warn(sourceFull.New(cost))
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -249,27 +250,29 @@ func TestCompareClocks(t *testing.T) {
 	}
 }
 
-// TestFindLog checks that the log of a copy is found even after other nodes
-// have become the primaries.
+// TestFindLog checks that the log of a copy is found by the ids of its latest source, whatever
+// the addresses were, and even after other nodes of the target have become the primaries.
 func TestFindLog(t *testing.T) {
 	source, target := start(t), start(t)
 	dir := t.TempDir()
-	for name, begins := range map[string][]LogLine{
-		"other":  {{Source: []string{"x:1"}, Target: []string{target.addr}}},
-		"former": {{Source: []string{source.addr}, Target: []string{target.addr}}, {Source: []string{"x:1"}, Target: []string{target.addr}}},
-		"found":  {{Source: []string{"x:1"}, Target: []string{"x:2"}}, {Source: []string{"x:1", source.addr}, Target: []string{"x:2", target.addr}}},
+	run := func(origin Origin, target ...string) []LogLine {
+		return []LogLine{
+			{Event: EventBegin, Schema: LogSchema, Source: []string{origin.Node}, Target: target},
+			{Event: EventOrigins, OfSource: &Lineage{Origins: []Origin{origin}}},
+		}
+	}
+	same, other := Origin{Node: "x:1", Run: source.infoField("run_id")}, Origin{Node: source.addr, Run: "another"}
+	for name, lines := range map[string][]LogLine{
+		"other":     run(other, target.addr),
+		"elsewhere": run(same, "x:2"),
+		"former":    slices.Concat(run(same, target.addr), run(other, target.addr)),
+		"found":     slices.Concat(run(other, "x:2"), run(same, "x:2", target.addr)),
 	} {
-		j, err := openLog(filepath.Join(dir, "copy-"+name+".jsonl"), os.O_RDWR|os.O_CREATE, func(*LogLine) error { return nil })
-		if err != nil {
-			t.Fatal(err)
+		var text []byte
+		for _, line := range lines {
+			text = line.Append(text)
 		}
-		for _, line := range begins {
-			line.Event, line.Schema = EventBegin, LogSchema
-			if err := j.write(&line); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := j.close(true); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "copy-"+name+".jsonl"), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -2,6 +2,7 @@ package keycopy
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,12 +30,17 @@ type facts struct {
 	interrupted error
 	refused     int64    // keys that the target cannot hold
 	elsewhere   int64    // keys in other databases of a source that has none in database 0
+	leftBehind  error    // see copying.refuseOtherDatabases
 	unread      []Unread // slots of the source that no node serves
+	surplus     tally    // keys that stay on the target, because the user has not asked to delete them
 	lost        tally    // keys that stay on the target, because the source may have lost them
 	unproved    tally    // keys that stay on the target, because others may have written them
 	back        tally    // keys that the copy had deleted, and that the target has again
 	cut         tally    // keys whose expiry the target has brought forward
 	stale       SlotSet  // slots that must be read again, since either side may have lost keys
+
+	line        CommandLine // for advice
+	deleteFlags []string    // see copying.deleteFlags
 
 	target *targetFacts // nil in a dry run
 	source *sourceFacts // nil unless clients are to switch
@@ -155,6 +161,9 @@ func judgeDone(f *facts) (all findings) {
 	if f.refused > 0 {
 		all.add(finding{}, "the target cannot hold %s", human.Counted(f.refused, "key"))
 	}
+	if f.leftBehind != nil && f.elsewhere == 0 {
+		all.add(finding{}, "%v", f.leftBehind)
+	}
 	if f.elsewhere > 0 {
 		all.add(finding{}, "copy reads only database 0, which is empty, and the source has %s in other databases: "+
 			"move them to database 0 first, as with SWAPDB on a server that has loaded a backup", human.Counted(f.elsewhere, "key"))
@@ -162,18 +171,26 @@ func judgeDone(f *facts) (all findings) {
 	for _, u := range f.unread {
 		all.add(finding{}, "no node of the source serves slots %s", u.Slots)
 	}
+	if f.surplus.keys > 0 {
+		all.add(finding{}, "the target still has copied keys that the source no longer has (%d), such as %.200q. %s. %s",
+			f.surplus.keys, f.surplus.example,
+			f.line.to("delete them", f.deleteFlags...),
+			f.line.to("keep them", "--on-conflict", string(Skip)))
+	}
 	if f.lost.keys > 0 {
 		all.add(finding{}, "the source may have lost keys that were copied before (%d), such as %.200q: they stay on the target. "+
-			"If they came from another server or shard, give each its own --log, and --on-conflict replace once to move its keys to that log. "+
-			"If they were deleted on purpose, pass --assume %s once", f.lost.keys, f.lost.example, AssumeDeleted)
+			"It was restarted, or lacks a shard or most of its keys. %s", f.lost.keys, f.lost.example,
+			f.line.to("delete them this once", slices.Concat(f.deleteFlags, []string{"--assume", AssumeDeleted})...))
 	}
 	if f.unproved.keys > 0 {
-		all.add(finding{}, "keys that the source no longer has stay on the target (%d), such as %.200q: %s. Delete them with --assume %s, "+
-			"or keep them with --on-conflict skip", f.unproved.keys, f.unproved.example, unprovedText, AssumeUnchanged)
+		all.add(finding{}, "keys that the source no longer has stay on the target (%d), such as %.200q: %s. %s. %s",
+			f.unproved.keys, f.unproved.example, unprovedText,
+			f.line.to("delete them", "--assume", AssumeUnchanged),
+			f.line.to("keep them", "--on-conflict", string(Skip)))
 	}
 	if f.back.keys > 0 {
 		all.add(finding{}, "since its restart or failover, the target again has keys that the copy had deleted (%d), such as %.200q: "+
-			"delete them there, or keep them with --on-conflict skip", f.back.keys, f.back.example)
+			"delete them there. %s", f.back.keys, f.back.example, f.line.to("keep them", "--on-conflict", string(Skip)))
 	}
 	if f.cut.keys > 0 {
 		all.add(finding{}, "Dragonfly keeps a key for at most 8.5 years, so it has shortened later expiries (%d), such as that of %.200q: "+
@@ -192,7 +209,7 @@ func judgeDone(f *facts) (all findings) {
 		return all
 	}
 	if !f.target.assumeReplicated {
-		all.judgeReplicas(f.target)
+		all.judgeReplicas(f.target, f.line)
 	}
 	all.judgeKeys(f.target)
 	return all
@@ -245,12 +262,12 @@ func (all *findings) judgeNodes(t *targetFacts) {
 }
 
 // judgeReplicas adds the reasons why a failover of the target would lose keys.
-func (all *findings) judgeReplicas(t *targetFacts) {
-	const advice = "Start the copy again when it is well, or pass --assume " + AssumeReplicated
+func (all *findings) judgeReplicas(t *targetFacts, line CommandLine) {
+	advice := "Start the copy again when it is well. " + line.to("copy without that check", "--assume", AssumeReplicated)
 	for _, n := range t.nodes {
 		replicas, err := n.replicas.Get()
 		if err != nil {
-			all.add(finding{}, "%v", errHiddenReplicas(n.addr, err))
+			all.add(finding{}, "%v", errHiddenReplicas(n.addr, err, line))
 		}
 		for _, r := range replicas {
 			name := strings.TrimSpace("replica " + r.addr)
@@ -281,9 +298,9 @@ func (all *findings) judgeReplicas(t *targetFacts) {
 }
 
 // errHiddenReplicas returns the error for a node of the target whose replicas are unknown.
-func errHiddenReplicas(addr string, why error) error {
-	return fmt.Errorf("node %s of the target does not say whether its replicas have the keys: %w. "+
-		"To copy without that check, pass --assume %s", addr, why, AssumeReplicated)
+func errHiddenReplicas(addr string, why error, line CommandLine) error {
+	return fmt.Errorf("node %s of the target does not say whether its replicas have the keys: %w. %s",
+		addr, why, line.to("copy without that check", "--assume", AssumeReplicated))
 }
 
 // judgeKeys adds the reasons why the target may not hold what was sent.

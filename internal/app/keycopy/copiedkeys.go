@@ -4,7 +4,6 @@ import (
 	"hash/maphash"
 	"math"
 	"sync"
-	"sync/atomic"
 
 	"slotbench/internal/redis/slot"
 )
@@ -18,24 +17,11 @@ type owned struct {
 	now     map[uint64]entry // by hash, for keys that this run has written or found unchanged
 	earlier map[uint64]entry // by hash, for keys of earlier runs that this run has not reached yet
 	deleted map[uint64]bool  // hashes of keys that the copy had written, and has seen gone on both sides
-	ties    map[uint64]tie   // by hash, for those keys in earlier that have any
 	history history
-	sent    *history // the last values that this run has written; nil unless it follows its source
-	// common counts the keys that this run has reached, and that an earlier state of the source had too.
-	common atomic.Int64
+	sent    *history // the values that this run has sent since the last acknowledged one, with that; nil unless it follows its source
+	// equal holds the hashes of the target's own keys that had the source's value. It is nil unless the run follows its source.
+	equal map[uint64]bool
 }
-
-// tie says what sets a key of an earlier run apart. It ends when this run reaches the key.
-type tie byte
-
-const (
-	otherFilters tie = 1 << iota // no run with this run's filters has copied its value, so this run does not delete it
-	borrowed                     // it is in another log of the same source, so this run does not delete it either
-	sameFiles                    // it came with the files that this run reads, so it does not show them to be of the same server
-	givenUp                      // it has other filters and the source lacks it, which the user says is on purpose
-	otherPath                    // only backups at other paths had its value, so this run, which has Skip, does not delete it
-	lacked                       // see EventLacked
-)
 
 // entry is what the copy has written to one key.
 type entry struct {
@@ -52,56 +38,16 @@ const unknownSum = 0
 
 func newOwned() *owned {
 	return &owned{seed: maphash.MakeSeed(), now: map[uint64]entry{}, earlier: map[uint64]entry{},
-		deleted: map[uint64]bool{}, ties: map[uint64]tie{}}
+		deleted: map[uint64]bool{}}
 }
 
 func (o *owned) hash(key []byte) uint64 { return maphash.Bytes(o.seed, key) }
-
-// setTies is for reading the log.
-func (o *owned) setTies(at uint64, ties tie) {
-	if ties == 0 {
-		delete(o.ties, at)
-	} else {
-		o.ties[at] = ties
-	}
-}
-
-// addTie is for a key of an earlier run.
-func (o *owned) addTie(key []byte, t tie) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.ties[o.hash(key)] |= t
-}
-
-// hasTie reports whether a key has any of some ties.
-func (o *owned) hasTie(key []byte, ties tie) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.ties[o.hash(key)]&ties != 0
-}
-
-// borrow adds the keys of another log, before the first pass. Their checksums stay
-// unknown, so that each is compared with the target, and then written under this log.
-func (o *owned) borrow(other *owned) {
-	for at, e := range other.earlier {
-		if _, own := o.earlier[at]; own {
-			continue
-		}
-		o.earlier[at] = entry{sum: unknownSum, slot: e.slot}
-		o.ties[at] = borrowed
-		delete(o.deleted, at)
-		for _, v := range other.history.of(at) {
-			o.history.add(at, v)
-		}
-	}
-}
 
 // claimed describes what was known about a key before claim recorded it.
 type claimed struct {
 	ours  bool // the copy has written the key, in this run or an earlier one
 	again bool // this run has recorded the key before, since a scan may return a key twice
 	same  bool // an earlier run wrote the same value
-	ties  tie
 }
 
 // claim records that the copy writes a key. If the copy has never written the
@@ -120,11 +66,6 @@ func (o *owned) claim(i *item, free bool) (c claimed) {
 	c.ours = known || c.again
 	c.same = known && !c.again && before.sum == e.sum
 	e.twice = c.again
-	c.ties = o.ties[at]
-	delete(o.ties, at)
-	if known && c.ties&(borrowed|sameFiles) == 0 {
-		o.common.Add(1)
-	}
 	if !c.ours && free { // what the log says of a deleted key no longer matters
 		o.history.drop(at)
 	}
@@ -174,15 +115,12 @@ func (o *owned) bySlot() *perSlot {
 	return keys
 }
 
-// leftSlots returns the slots with keys of earlier runs that this run has not
-// reached, apart from those with some ties.
-func (o *owned) leftSlots(except tie) (slots SlotSet) {
+// leftSlots returns the slots with keys of earlier runs that this run has not reached.
+func (o *owned) leftSlots() (slots SlotSet) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for at, e := range o.earlier {
-		if o.ties[at]&except == 0 {
-			slots.add(e.slot)
-		}
+	for _, e := range o.earlier {
+		slots.add(e.slot)
 	}
 	return slots
 }
@@ -201,7 +139,6 @@ func (o *owned) change(key []byte, how func(*entry)) {
 // markUnsure records that the target has not acknowledged the write of a key.
 func (o *owned) markUnsure(key []byte) {
 	o.change(key, func(e *entry) { e.sum = unknownSum })
-	o.sent.push(o.hash(key), version{})
 }
 
 // markGone records that the target does not have a key. The key stays the copy's,
@@ -284,6 +221,31 @@ func (o *owned) forget(key []byte) {
 	at := o.hash(key)
 	delete(o.earlier, at)
 	o.deleted[at] = true
+}
+
+// revive reverses forget, for a key that the target has again.
+func (o *owned) revive(key []byte) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	at := o.hash(key)
+	delete(o.deleted, at)
+	o.earlier[at] = entry{sum: unknownSum, slot: slot.Of(key)}
+}
+
+// noteEqual records that one of the target's own keys has the source's value.
+func (o *owned) noteEqual(key []byte) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.equal != nil {
+		o.equal[o.hash(key)] = true
+	}
+}
+
+// wasEqual reports whether noteEqual has recorded a key.
+func (o *owned) wasEqual(key []byte) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.equal[o.hash(key)]
 }
 
 // hasDeleted reports whether wasDeleted is true of any key.

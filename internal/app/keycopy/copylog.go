@@ -3,7 +3,7 @@
 // When an interrupted copy continues, it reads from the log which keys of the
 // target it has written itself.
 //
-//	{"event":"begin","schema":2,"time":"…","source":["10.0.0.1:6379"],"target":["10.0.1.1:6379"]}
+//	{"event":"begin","schema":3,"time":"…","source":["10.0.0.1:6379"],"target":["10.0.1.1:6379"]}
 //	{"event":"write","batch":1,"node":"10.0.1.1:6379","keys":[{"key":"user:1","sum":"9f86d081884c7d65"}]}
 //	{"event":"written","batch":1}
 //	{"event":"end","time":"…"}
@@ -22,9 +22,12 @@ import (
 	"slotbench/targets/admin"
 )
 
-// LogSchema is the version of the format. Version 2 has added the backup and the filters
-// of each run, EventFound and EventUnwritten. A program that ignored them would delete keys that must stay.
-const LogSchema = 2
+// LogSchema is the version of the format. Version 2 has added the backup and the filters of each
+// run, and EventUnwritten. Version 3 has added LogLine.Older, and dropped what oldlogs.go converts.
+const LogSchema = 3
+
+// originsPrefix is the beginning of a line with EventOrigins.
+const originsPrefix = `{"event":"origins"`
 
 // LogEvent is the event that a line records.
 type LogEvent string
@@ -39,13 +42,6 @@ const (
 	EventDeleted LogEvent = "deleted" // keys that the copy had written and that no longer exist at the source
 	EventEnd     LogEvent = "end"     // the copy is complete
 
-	// EventFound records keys that a run with other filters or another path had written, and that
-	// this run has found unchanged. They count as copied by both runs.
-	EventFound LogEvent = "found"
-	// EventLacked records copied keys that a backup lacked, in a log with a guess or a lookalike.
-	// They may be another server's, so they stay on the target until the user says otherwise.
-	// EventWrite and EventFound end that state.
-	EventLacked LogEvent = "lacked"
 	// EventUnwritten records keys whose new value the target has refused. They keep
 	// a value that a copy wrote earlier.
 	EventUnwritten LogEvent = "unwritten"
@@ -75,12 +71,10 @@ type LogLine struct {
 	Node   string   `json:"node,omitempty"`   // Write
 	Why    string   `json:"why,omitempty"`    // Refused, Unwritten
 	// Begin: Backup is nil for a running source, and Filters is "" if all keys are
-	// copied. Named is set if the user chose the name of the log when it was created.
-	// Guessed is set if only the keys of the backup have matched it to the log.
+	// copied. Older is set if the run only adds keys from a save that is older than an earlier source.
 	Backup  *backupfiles.Provenance `json:"backup,omitempty"`
 	Filters string                  `json:"filters,omitempty"`
-	Named   bool                    `json:"named,omitempty"`
-	Guessed bool                    `json:"guessed,omitempty"`
+	Older   bool                    `json:"older,omitempty"`
 	// Followed, Switched: Changes is the number of keys that were written
 	// or deleted after everything had been copied.
 	Changes  int64    `json:"changes,omitempty"`

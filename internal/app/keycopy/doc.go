@@ -27,8 +27,9 @@ the names of changed keys from the replication stream. A round then reads their 
 values, and writes them like a pass.
 
 To switch, the copy pauses the source's writes, copies the last changes, and establishes
-that it is done while the pause still holds. The source ends a pause by itself, so a copy
-that dies cannot leave it paused.
+that it is done while the pause still holds. The source ends that pause by itself, so a copy
+that dies earlier cannot leave it paused. At the switch, the pause becomes a lasting one,
+unless the copy leaves keys behind.
 
 # Invariants
 
@@ -38,12 +39,13 @@ that dies cannot leave it paused.
     is saved before that, if the options ask for a snapshot.
   - The target's own keys are changed only as Options.OnConflict says. A name in the log
     does not make a key the copy's, since a client may have written it since. Before a key
-    of an earlier copy is overwritten or deleted, its value is compared with those in the
-    log (authorship.go). While it follows the source, the copy checks its own keys too,
-    except for a plain overwrite without a snapshot.
-  - Only the same source updates what a log lists (findlog.go), and only a run with the
-    same filters deletes it (resume.go). An older save changes none of it without Replace.
-    A guess deletes no key. permissionsOf decides all of that for a run.
+    of a copy is overwritten, deleted or counted as unchanged, its value is compared with
+    those in the log (authorship.go). That holds while it follows the source, too.
+  - Nothing is guessed. A log continues only if the user names it, or if a checksum or an
+    id is equal (findlog.go), and only with the same filters. An older save changes none of
+    its keys without Replace (beginrun.go).
+  - Without Options.Delete, a run deletes only keys that it has written itself, or whose
+    deletion it follows (copying.mayDelete). A flush of the source ends it.
   - Keys are deleted in one place, copying.erase, and overwritten only as copying.judge
     says. Both count them.
   - An older value never overwrites a newer one: a round begins only when the previous
@@ -69,7 +71,8 @@ Before the first write:
 
 	checksides.go  refuses impossible copies; sameserver.go: one to its own source
 	room.go        checks the target's memory
-	inventory.go   compares functions, users and settings
+	inventory.go   compares functions, users and settings; databases.go: finds other databases
+	advice.go      words the commands that refusals offer
 	clocks.go      adjusts expiry times for clock skew
 
 Reading and writing:
@@ -85,10 +88,8 @@ Reading and writing:
 What the copy has written:
 
 	journal.go     writes the log; copylog.go: its format; resume.go: reads it
-	findlog.go     finds the log of a source; otherlogs.go: deals with those of others
-	preview.go     reads a backup first, to recognise it by its keys or to refuse an older one
-	lookalike.go   recognises backups that fill in keys beside one another
-	permissions.go decides whether a run may add, update and delete
+	oldlogs.go     converts the logs of earlier releases
+	findlog.go     finds the log of a source; beginrun.go: decides whether a run may begin
 	copiedkeys.go  the keys in the log; history.go: their values
 	authorship.go  finds keys that others have written since
 	snapshot.go    saves replaced and deleted values; undo.go: checks them before a rollback

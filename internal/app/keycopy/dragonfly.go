@@ -146,7 +146,7 @@ func lacksFunctions(err error) bool {
 // checkDragonflyFile reads a whole file or snapshot if Dragonfly wrote it, because its
 // files have no checksum. It returns what the file says about itself, and an error
 // unless all its keys can be read. For any other file, it returns nil.
-func checkDragonflyFile(ctx context.Context, in io.ReaderAt, path string) (*rdb.DragonflyInfo, error) {
+func checkDragonflyFile(ctx context.Context, in io.ReaderAt, path string, elsewhere *int64) (*rdb.DragonflyInfo, error) {
 	header, _ := rdb.ReadHeader(io.NewSectionReader(in, 0, math.MaxInt64)) // either check finds the error again
 	if header.Dragonfly.Version == "" && !dfs.FileName.MatchString(path) {
 		return nil, nil
@@ -158,7 +158,7 @@ func checkDragonflyFile(ctx context.Context, in io.ReaderAt, path string) (*rdb.
 		return nil, err
 	}
 	defer end()
-	if err := s.SkipKeys(); err != nil {
+	if err := skimKeys(s, elsewhere); err != nil {
 		return nil, fmt.Errorf("%w. Nothing of it was copied", err)
 	}
 	return &header.Dragonfly, nil

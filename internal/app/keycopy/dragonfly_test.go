@@ -103,7 +103,7 @@ func TestFilesOfDragonfly(t *testing.T) {
 		{"damaged frame", head + key + "\xca\x05bytes" + end, "Nothing of it was copied"},
 		{"cut off", head + key + key[:3], "Nothing of it was copied"},
 	} {
-		_, err := checkDragonflyFile(context.Background(), strings.NewReader(c.file), "dump.rdb")
+		_, err := checkDragonflyFile(context.Background(), strings.NewReader(c.file), "dump.rdb", new(int64))
 		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: error %v, want %q", c.name, err, c.says)
 		}
@@ -131,7 +131,9 @@ func TestShortenedTTLs(t *testing.T) {
 func TestCopyOfASnapshot(t *testing.T) {
 	target := start(t)
 	snapshot := Files(testkit.Decoded(t, "../../redis/rdb/testdata/snapshots/lz4-default") + "/dump-summary.dfs")
-	s := mustCopy(t, snapshot, target.nodes(), Options{Verify: true, Kinds: []rdb.Kind{rdb.List, rdb.SortedSet}})
+	refused(t, snapshot, target.nodes(), Options{}, "1 key outside database 0")
+	target.wantKeys(0)
+	s := mustCopy(t, snapshot, target.nodes(), Options{Verify: true, Without: []string{Databases}, Kinds: []rdb.Kind{rdb.List, rdb.SortedSet}})
 	if s.Verified.Same != 6 || target.Text("EXISTS", "list:big", "list:long", "list:small", "zset:long", "zset:small", "geo") != "6" {
 		t.Errorf("%d keys copied, %+v; want 3 lists and 3 sorted sets", s.Keys, s.Verified)
 	}

@@ -57,6 +57,13 @@ func (s *server) wantKeys(want int) {
 
 func logged(t *testing.T) Options { return Options{Log: filepath.Join(t.TempDir(), "log")} }
 
+// mirroring returns the options of a copy that may delete what earlier ones have written.
+func mirroring(t *testing.T) Options {
+	o := logged(t)
+	o.Delete = true
+	return o
+}
+
 // switching returns the options of a switch, which calls act at the first message
 // that contains a text.
 func switching(t *testing.T, text string, act func()) Options {
@@ -97,7 +104,7 @@ func TestExpiryForbidden(t *testing.T) {
 		t.Errorf("with PTTL: the session lives for %s s, verified %+v", got, s.Verified)
 	}
 	target.Value("EXPIRE", "forever", "3600")
-	incomplete(t, Running(source.nodes()), target.nodes(), o, "1 key differs")
+	refused(t, Running(source.nodes()), target.nodes(), o, `"forever" with another value or expiry`)
 	target.Text("ACL", "SETUSER", "default", "-pttl")
 	refused(t, Running(source.nodes()), target.nodes(), o, "the target does not say when")
 	source.Text("ACL", "SETUSER", "default", "-pttl")
@@ -144,7 +151,7 @@ func TestTargetFromOlderSnapshot(t *testing.T) {
 	t.Parallel()
 	source, target := start(t), restartable(t)
 	source.Text("MSET", "same", "v", "changed", "old", "deleted", "v", "reused", "v", "recreated", "old")
-	o := logged(t)
+	o := mirroring(t)
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 	target.Text("SAVE")
 	source.Text("SET", "changed", "new")
@@ -153,7 +160,7 @@ func TestTargetFromOlderSnapshot(t *testing.T) {
 	target.restart()
 	target.Text("SET", "reused", "theirs")
 	source.Text("SET", "recreated", "new")
-	if s := mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: o.Log, DryRun: true}); s.Keys != 2 || s.Updated != 1 || s.Deleted != 2 {
+	if s := mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: o.Log, Delete: true, DryRun: true}); s.Keys != 2 || s.Updated != 1 || s.Deleted != 2 {
 		t.Errorf("dry run: %+v, want the counts of the copy", s)
 	}
 	s := incomplete(t, Running(source.nodes()), target.nodes(), o, `had deleted (1), such as "reused"`)
@@ -174,14 +181,14 @@ func TestSourceFromOlderSnapshot(t *testing.T) {
 	source.setKeys("saved:", 100, "v")
 	source.Text("SAVE")
 	source.Text("SET", "unsaved", "v")
-	o := logged(t)
+	o := mirroring(t)
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 	source.restart()
 	for range 2 {
 		incomplete(t, Running(source.nodes()), target.nodes(), o, `such as "unsaved"`)
 		target.wantKeys(101)
 	}
-	mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: o.Log, Assume: []string{AssumeDeleted}})
+	mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: o.Log, Delete: true, Assume: []string{AssumeDeleted}})
 	source.Value("DEL", "saved:1")
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 	target.wantKeys(99)

@@ -22,7 +22,7 @@ func TestIsTemporary(t *testing.T) {
 		{errUnowned, true},
 		{&fs.PathError{Op: "write", Err: syscall.ENOSPC}, false},
 		{serverError("NOPERM no access to the key READONLY"), false},
-		{conflictError([]byte("status:MOVED")), false},
+		{new(copying).conflictError([]byte("status:MOVED")), false},
 	} {
 		if got := isTemporary(fmt.Errorf("wrapped: %w", test.err)); got != test.want {
 			t.Errorf("isTemporary(%v) = %v", test.err, got)
@@ -33,7 +33,7 @@ func TestIsTemporary(t *testing.T) {
 // TestLogAfterFailure checks that nothing follows a line that may be cut off.
 func TestLogAfterFailure(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
-	j, err := openLog(path, os.O_RDWR|os.O_CREATE, nil)
+	j, err := openLog(path, os.O_RDWR|os.O_CREATE, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

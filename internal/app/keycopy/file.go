@@ -51,10 +51,14 @@ func (files) holds(context.Context) (func([][]byte) ([]int64, error), func(), er
 // read reads the files one after the other. It writes the values to the target
 // in the encoding of the file.
 func (all files) read(ctx context.Context, c *copying) error {
+	var elsewhere int64
 	for _, f := range all {
-		if err := f.use(func(in *os.File) error { return f.verify(ctx, c, in) }); err != nil {
+		if err := f.use(func(in *os.File) error { return f.verify(ctx, c, in, &elsewhere) }); err != nil {
 			return err
 		}
+	}
+	if err := c.warnIfDry(c.refuseOtherDatabases(elsewhere)); err != nil {
+		return err
 	}
 	c.count.Expected.Store(lists.SumOf(all, file.bytes))
 	for _, f := range all {
@@ -78,13 +82,14 @@ func (f file) use(read func(*os.File) error) error {
 	return nil
 }
 
-func (f file) verify(ctx context.Context, c *copying, in *os.File) error {
-	dragonfly, err := checkDragonflyFile(ctx, in, f.path)
+// verify checks a whole file, and adds its keys outside database 0 to a count.
+func (f file) verify(ctx context.Context, c *copying, in *os.File, elsewhere *int64) error {
+	dragonfly, err := checkDragonflyFile(ctx, in, f.path, elsewhere)
 	if err != nil {
 		return err
 	}
 	if dragonfly == nil {
-		return f.check(ctx, in)
+		return f.check(ctx, in, elsewhere)
 	}
 	if why := dfs.Incomplete(f.path, *dragonfly); why != "" {
 		c.warn(fileOfOneThread.New(f.path + " " + why))
@@ -93,7 +98,7 @@ func (f file) verify(ctx context.Context, c *copying, in *os.File) error {
 }
 
 // check verifies the whole file, and returns to its start.
-func (f file) check(ctx context.Context, in *os.File) error {
+func (f file) check(ctx context.Context, in *os.File, elsewhere *int64) error {
 	head := make([]byte, magicBytes)
 	if _, err := io.ReadFull(in, head); err != nil {
 		return errors.New("too short for an RDB file")
@@ -103,7 +108,7 @@ func (f file) check(ctx context.Context, in *os.File) error {
 	}
 	s := rdb.NewSkimmer(io.NewSectionReader(in, 0, math.MaxInt64), true)
 	s.Pulse = func(int64) error { return context.Cause(ctx) }
-	err := s.SkipKeys()
+	err := skimKeys(s, elsewhere)
 	if err == nil {
 		err = s.CheckEnd()
 	}
@@ -112,6 +117,20 @@ func (f file) check(ctx context.Context, in *os.File) error {
 	}
 	_, err = in.Seek(0, io.SeekStart)
 	return err
+}
+
+// skimKeys reads all remaining keys, and adds those outside database 0 to a count.
+func skimKeys(s *rdb.Skimmer, elsewhere *int64) error {
+	for {
+		switch e, err := s.Next(); {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		case e.DB != 0:
+			*elsewhere++
+		}
+	}
 }
 
 // skimDump reads the dump at the start of a file, checks its checksum, and

@@ -48,6 +48,7 @@ type follower struct {
 	counts  *Progress // counters of the whole copy; each round has its own as well
 	// besideKeys is set when the source changes another database or its functions.
 	besideKeys atomic.Bool
+	leftOut    bool // the filters have excluded a changed key
 
 	mu       sync.Mutex
 	watchers map[string]*watcher
@@ -131,11 +132,19 @@ func (f *follower) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := f.failed(); err != nil {
+		return err
+	}
 	late := fmt.Errorf("the target could not be checked within %v after the end of following", lastCheckLimit)
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), lastCheckLimit, late)
 	defer cancel()
 	if err := f.c.checkSourceAtEnd(ctx, f.source); err != nil {
 		return err
+	}
+	if f.besideKeys.Load() {
+		if err := f.c.checkDatabases(ctx, f.source); err != nil {
+			return err
+		}
 	}
 	if f.mustReadAgain() {
 		f.c.stale = allSlots
@@ -161,6 +170,9 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 		f.watchedAt = now
 	}
 	ready, again, flush := f.due()
+	if err := f.failed(); err != nil { // after due, which a flush makes report again
+		return false, err
+	}
 	switch {
 	case !ready:
 		return false, nil
@@ -168,7 +180,7 @@ func (f *follower) step(ctx context.Context) (done bool, err error) {
 		return false, f.readAll(ctx, flush)
 	case !f.c.stale.isEmpty():
 		return false, f.c.rereadStale(ctx, f.source)
-	case f.c.lost.keys > 0: // the next round might delete them
+	case f.c.lost.keys > 0, f.c.surplus.keys > 0: // the next round might delete them
 		return false, f.c.establish(ctx, f.source, ending{})
 	case f.c.Verify && f.c.verified == nil:
 		return false, f.c.verifyAll(ctx, f.source)
@@ -260,11 +272,22 @@ func (f *follower) readAgain() {
 	f.again = true
 }
 
-// recordFlush records that a command has deleted all keys of the source.
+// recordFlush records that a command has deleted all keys of the source. That ends the copy, unless it may pass that on.
 func (f *follower) recordFlush() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.again, f.flush = true, true
+	f.again = true
+	if f.c.Delete {
+		f.flush = true
+	} else {
+		f.failure = f.errFlushed("FLUSHALL, FLUSHDB or SWAPDB has emptied the source")
+	}
+}
+
+// errFlushed returns the error that ends a copy which may not pass on a flush.
+func (f *follower) errFlushed(what string) error {
+	return fmt.Errorf("%s, so the copy has stopped, and the target keeps its keys. %s",
+		what, f.c.CommandLine.to("delete them there too", "--delete", "--assume", AssumeDeleted))
 }
 
 // fail records an error that ends the copy.
@@ -345,11 +368,10 @@ func (f *follower) readAll(ctx context.Context, flush bool) error {
 		}
 		return err
 	}
-	if !f.c.following && f.c.lost.keys == 0 {
+	if !f.c.following && f.c.lost.keys == 0 && f.c.surplus.keys == 0 {
 		f.c.following = true
 		f.counts.Following.Store(true)
 		f.c.recordEnd()
-		f.c.settleOtherLogs()
 		f.c.tell("everything is copied, and new changes are copied as they happen")
 	}
 	return nil

@@ -140,7 +140,7 @@ func TestFollow(t *testing.T) {
 	peer.Each(t, peer.Servers, func(t *testing.T, product *peer.Server) {
 		source, target := startOf(t, product, quickReplicas...), startOf(t, product)
 		source.fill(11)
-		_, end := startFollowing(t, Running(source.nodes()), target, Options{})
+		_, end := startFollowing(t, Running(source.nodes()), target, Options{Delete: true, Without: []string{Databases}})
 		for i := range 60 {
 			source.Value("DEL", "stream:"+strconv.Itoa(i))
 		}
@@ -229,13 +229,23 @@ func TestFollowFlushedSlot(t *testing.T) {
 	source, target := startOf(t, peer.Valkey, append(quickReplicas, "--cluster-enabled", "yes")...), start(t)
 	source.Text("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	testkit.Until(t, "the cluster is up", func() bool { return source.infoCluster("cluster_state") == "ok" })
-	for _, key := range []string{"{a}1", "{a}2", "b"} {
-		source.Text("SET", key, "v")
+	flushWhileFollowing := func(o Options) (end func() (*Summary, error)) {
+		for _, key := range []string{"{a}1", "{a}2", "b"} {
+			source.Text("SET", key, "v")
+		}
+		_, end = startFollowing(t, Running(source.nodes()), target, o)
+		if reply := source.Value("CLUSTER", "FLUSHSLOT", fmt.Sprint(slot.Of([]byte("a")))); reply.Kind == resp.Error {
+			t.Skip(reply.Text)
+		}
+		return end
 	}
-	_, end := startFollowing(t, Running(source.nodes()), target, Options{})
-	if reply := source.Value("CLUSTER", "FLUSHSLOT", fmt.Sprint(slot.Of([]byte("a")))); reply.Kind == resp.Error {
-		t.Skip(reply.Text)
+	o := logged(t)
+	if _, err := flushWhileFollowing(o)(); err == nil || !strings.Contains(err.Error(), "was flushed") {
+		t.Errorf("without Delete, the copy returned %v, want it to stop at the flush", err)
 	}
+	target.wantKeys(3)
+	o.Delete = true
+	end := flushWhileFollowing(o)
 	testkit.Until(t, "the target has one key", func() bool { n, _ := target.Value("DBSIZE").Int(); return n == 1 })
 	if _, err := end(); err != nil {
 		t.Error(err)
@@ -391,7 +401,7 @@ func TestFollowMovingSlots(t *testing.T) {
 	})
 }
 
-// TestFollowTypes restarts a copy with a filter for hashes only. Keys of other
+// TestFollowTypes starts a copy with a filter for hashes only. Keys of other
 // types that were copied before must stay. A hash that becomes a string must be
 // deleted.
 func TestFollowTypes(t *testing.T) {
@@ -399,10 +409,9 @@ func TestFollowTypes(t *testing.T) {
 	source, target := start(t, quickReplicas...), start(t)
 	source.Text("MSET", "string", "1", "deleted", "1")
 	source.Value("HSET", "hash", "f", "v")
-	log := filepath.Join(t.TempDir(), "log")
-	mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: log})
+	mustCopy(t, Running(source.nodes()), target.nodes(), Options{Kinds: []rdb.Kind{rdb.String}})
 	source.Value("DEL", "deleted")
-	startFollowing(t, Running(source.nodes()), target, Options{Log: log, Kinds: []rdb.Kind{rdb.Hash}})
+	startFollowing(t, Running(source.nodes()), target, Options{Kinds: []rdb.Kind{rdb.Hash}})
 	source.Text("SET", "string", "2")
 	source.Value("DEL", "hash")
 	source.Text("SET", "hash", "a string now")

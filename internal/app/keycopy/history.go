@@ -43,11 +43,7 @@ func (h *history) add(at uint64, v version) {
 	h.versions[at] = append(all[max(0, len(all)+1-maxVersions):], v)
 }
 
-// followedVersions is how many values of a key a copy that follows its source remembers: the
-// one that it is writing, and the one that the target has until then.
-const followedVersions = 2
-
-// push records a value that this run is about to write, and forgets older ones. A nil history records nothing.
+// push records a value that this run is about to write. A nil history records nothing.
 func (h *history) push(at uint64, v version) {
 	if h == nil {
 		return
@@ -58,7 +54,16 @@ func (h *history) push(at uint64, v version) {
 	if last := len(all) - 1; last >= 0 && all[last].value.Sum == v.value.Sum && all[last].expireMillis == v.expireMillis {
 		all = all[:last] // another attempt with the same value
 	}
-	h.versions[at] = slices.Concat(all[max(0, len(all)+1-followedVersions):], []version{v})
+	h.versions[at] = slices.Concat(all[max(0, len(all)+1-maxVersions):], []version{v})
+}
+
+// keepLast forgets all values of a key but the last.
+func (h *history) keepLast(at uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if all := h.versions[at]; len(all) > 1 {
+		h.versions[at] = all[len(all)-1:]
+	}
 }
 
 // outdate records that the target has none but the newest values of a key. It is

@@ -206,8 +206,8 @@ func (from *inventory) compare(to *inventory) (lacks []Lack) {
 		lacks = append(lacks, Lack{What: what, Text: name + " that could not be compared (" + why + ")", uncompared: true})
 	}
 	for _, db := range slices.Sorted(maps.Keys(from.keys)) {
-		if has := to.keys[db]; has < from.keys[db] {
-			add(Databases, "database %s has %s, and %s on the target: only database 0 is copied", db, human.Counted(from.keys[db], "key"), human.Count(has))
+		if keys := from.keys[db]; keys > 0 {
+			add(Databases, "database %s has %s: only database 0 is copied", db, human.Counted(keys, "key"))
 		}
 	}
 	if names := missing(from.functions, func(name string) bool { return to.functions[name] == from.functions[name] }); names != "" && to.unknown[Functions] == nil {
@@ -292,11 +292,11 @@ func (c *copying) refuseSwitch(ctx context.Context, source running) error {
 		return err
 	}
 	c.lacks = lacks
-	return errLacks(lacks)
+	return errLacks(lacks, c.CommandLine)
 }
 
 // errLacks returns the error that refuses a switch.
-func errLacks(lacks []Lack) error {
+func errLacks(lacks []Lack, line CommandLine) error {
 	var absent, unsure, kinds []string
 	for _, l := range lacks {
 		if l.uncompared {
@@ -310,13 +310,13 @@ func errLacks(lacks []Lack) error {
 	}
 	const need = "clients that switch may need "
 	const lacked = need + "things that the target lacks: %s. Create them there. "
-	const check = "Allow the commands, or compare them yourself. If clients have what they need, pass --without %s"
-	names := strings.Join(kinds, ",")
+	const check = "Allow the commands, or compare them yourself. %s"
+	advice := line.to("switch if clients have what they need", "--without", strings.Join(kinds, ","))
 	switch {
 	case unsure == nil:
-		return fmt.Errorf(lacked+"If clients do not need them, pass --without %s", strings.Join(absent, "; "), names)
+		return fmt.Errorf(lacked+"%s", strings.Join(absent, "; "), advice)
 	case absent == nil:
-		return fmt.Errorf(need+"%s. "+check, strings.Join(unsure, "; "), names)
+		return fmt.Errorf(need+"%s. "+check, strings.Join(unsure, "; "), advice)
 	}
-	return fmt.Errorf(lacked+"They may also need %s. "+check, strings.Join(absent, "; "), strings.Join(unsure, "; "), names)
+	return fmt.Errorf(lacked+"They may also need %s. "+check, strings.Join(absent, "; "), strings.Join(unsure, "; "), advice)
 }

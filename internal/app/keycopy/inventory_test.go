@@ -35,12 +35,13 @@ func TestSwitchNeeds(t *testing.T) {
 			t.Errorf("%s: %s keys were copied, want none", test.what, has)
 		}
 		test.needs(target)
+		o.Without = []string{Databases} // the target's own keys there are no copy
 	}
 	target.Text("ACL", "SETUSER", "default", "-acl|list")
 	refused(t, Running(source.nodes()), target.nodes(), o, "users that could not be compared")
 	target.Text("ACL", "SETUSER", "default", "+acl|list")
 	source.Text("CONFIG", "SET", "notify-keyspace-events", "KEA")
-	o.Without = []string{Settings, Scripts}
+	o.Without = []string{Databases, Settings, Scripts}
 	s, err := Copy(t.Context(), Running(source.nodes()), target.nodes(), o)
 	if err != nil || s.Switched == nil {
 		t.Fatalf("Copy = %+v, %v; want a switch now that the target lacks nothing required", s, err)
@@ -54,13 +55,13 @@ func TestInventory(t *testing.T) {
 	for _, l := range from.compare(&to) {
 		got = append(got, l.What+" "+l.Text)
 	}
-	want := []string{"functions functions of f", "scripts 3 cached scripts", "settings a no-eviction policy", "settings room for 20 connections"}
+	want := []string{"databases database 1 has 5 keys", "functions functions of f", "scripts 3 cached scripts", "settings a no-eviction policy", "settings room for 20 connections"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("compare = %q, want the prefixes %q", got, want)
 	}
 	from.usesEvalSHA = false // clients have used only EVAL, which sends the whole script
-	if got := from.compare(&to); len(got) != 3 {
-		t.Errorf("without EVALSHA, compare = %v, want 3 entries", got)
+	if got := from.compare(&to); len(got) != 4 {
+		t.Errorf("without EVALSHA, compare = %v, want 4 entries", got)
 	}
 }
 
@@ -81,7 +82,7 @@ func TestServerWithoutACL(t *testing.T) {
 
 func TestUncomparedAdvice(t *testing.T) {
 	from := inventory{unknown: map[string]error{Settings: errors.New("NOPERM")}}
-	if text := errLacks(from.compare(new(inventory))).Error(); strings.Contains(text, "Create") || !strings.Contains(text, "--without settings") {
+	if text := errLacks(from.compare(new(inventory)), CommandLine{}).Error(); strings.Contains(text, "Create") || !strings.Contains(text, "--without settings") {
 		t.Errorf("got %q, want only advice for settings that are unknown", text)
 	}
 }

@@ -35,10 +35,12 @@ func openJournal(path string, target []string, r *resumeState, dry bool) (j *jou
 	if dry {
 		flags = os.O_RDONLY
 	}
-	j, err = openLog(path, flags, r.line)
-	if err == nil && r.begin != nil && !overlap(r.begin.Target, target) {
-		err = errors.Join(errOtherCopy(path, r.begin), j.file.Close())
-	}
+	j, err = openLog(path, flags, r.line, func() error {
+		if r.begin != nil && !overlap(r.begin.Target, target) {
+			return errOtherCopy(r.begin)
+		}
+		return nil
+	})
 	switch {
 	case dry && errors.Is(err, os.ErrNotExist):
 		return nil, nil
@@ -51,9 +53,17 @@ func openJournal(path string, target []string, r *resumeState, dry bool) (j *jou
 	return j, nil
 }
 
-func errOtherCopy(path string, begin *LogLine) error {
-	return fmt.Errorf("log %s belongs to a copy from %s to %s: choose another log with --log",
-		path, begin.sourceName(), strings.Join(begin.Target, ", "))
+// unsuitableLog is the reason why a copy needs another file as its log.
+type unsuitableLog string
+
+func (e unsuitableLog) Error() string { return string(e) }
+
+// errOtherCopy returns the error for a log whose latest run has another target.
+func errOtherCopy(begin *LogLine) error {
+	if len(begin.Target) == 0 {
+		return unsuitableLog("it is the log of another command")
+	}
+	return unsuitableLog(fmt.Sprintf("it belongs to a copy from %s to %s", begin.sourceName(), strings.Join(begin.Target, ", ")))
 }
 
 // scratchJournal returns a log that no later copy can find. A copy needs the names
@@ -67,9 +77,9 @@ func scratchJournal() (*journal, error) {
 	return j, errors.Join(os.Remove(file.Name()), j.write(&LogLine{Event: EventBegin, Schema: LogSchema}))
 }
 
-// openLog opens and reads a log, and locks it against other programs. New lines
-// are appended after the last complete line.
-func openLog(path string, flags int, each func(*LogLine) error) (j *journal, err error) {
+// openLog opens and reads a log, and locks it against other programs. Unless check is nil, it then decides
+// whether the log may be changed. New lines are appended after the last complete line.
+func openLog(path string, flags int, each func(*LogLine) error, check func() error) (j *journal, err error) {
 	file, err := os.OpenFile(path, flags, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("log: %w", err)
@@ -84,8 +94,16 @@ func openLog(path string, flags int, each func(*LogLine) error) (j *journal, err
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return nil, errors.New("another copy is writing it")
 	}
-	if j.size, err = ReadLog(file, each); err != nil || flags&os.O_RDWR == 0 {
-		return j, err
+	if j.size, err = ReadLog(file, each); err != nil {
+		return nil, err
+	}
+	if check != nil {
+		if err := check(); err != nil {
+			return nil, err
+		}
+	}
+	if flags&os.O_RDWR == 0 {
+		return j, nil
 	}
 	if err := file.Truncate(j.size); err != nil { // remove the part of a line that a killed copy left
 		return nil, err
@@ -207,7 +225,7 @@ func (j *journal) inGroups(which func(name []byte) bool, each func(names [][]byt
 
 // giveUp records in the log of another copy that some keys are no longer that copy's.
 func giveUp(path, why string, keys []LogKey) error {
-	j, err := openLog(path, os.O_RDWR, func(*LogLine) error { return nil })
+	j, err := openLog(path, os.O_RDWR, func(*LogLine) error { return nil }, nil)
 	if err != nil {
 		return err
 	}

@@ -22,8 +22,8 @@ import (
 	"slotbench/targets/nodes"
 )
 
-// Conflict determines what happens to a key that the target already has, and
-// that this copy has not written.
+// Conflict determines what happens to a key that the target already has with another
+// value or expiry, and that this copy has not written.
 type Conflict string
 
 // The possible values of a Conflict.
@@ -37,7 +37,7 @@ const (
 func (c Conflict) resolves() bool { return c == Skip || c == Replace }
 
 // Options configures a copy. The zero value copies all keys at full speed, and
-// overwrites nothing.
+// overwrites and deletes nothing.
 type Options struct {
 	Names glob.Selection
 	Kinds []rdb.Kind // nil: all types
@@ -46,6 +46,9 @@ type Options struct {
 	// 0 means no limit.
 	MaxRate    int64
 	OnConflict Conflict
+	// Delete permits deleting keys that an earlier copy wrote and that the source no longer
+	// has, and passing on a flush of a source that is followed. For a backup, it needs Log.
+	Delete bool
 	// DryRun reads the source and checks which keys the target has, but
 	// writes nothing.
 	DryRun bool
@@ -65,7 +68,7 @@ type Options struct {
 	// has everything, so that clients can switch to it. It needs Follow.
 	Switch *Switch
 	// Without lists the kinds of server state (see Needs) that clients do
-	// not need after the switch.
+	// not need on the target. Without a Switch, only Databases matters.
 	Without []string
 	// Assume lists what the copy takes for granted where it cannot find out;
 	// see Assumptions.
@@ -89,16 +92,17 @@ type Options struct {
 	Tell func(text string)
 	// Log is the file in which the copy records its work, in the format of
 	// LogLine. If the file exists, the copy continues the earlier one, whatever its
-	// source was. It then updates the keys that were written before, and deletes
-	// those that were copied with the same filters and that the source no longer has.
-	// An older save does that only with Replace.
+	// source was, and updates the keys that were written before. An older save does
+	// that only with Replace. The filters must be the same.
 	Log string
 	// DefaultLog is the usual path of the log, whose name matches copy-*.jsonl. Without
-	// a Log, the copy continues the log of the same source in that folder, or
+	// a Log, the copy continues the log in that folder whose checksum or ids are the source's, or
 	// else begins one with this name or a similar one. If both are "", there is no log.
 	DefaultLog string
-	// Backup identifies a source that consists of files. Without it, only their names do.
+	// Backup identifies a source that consists of files. Without it, only Log does.
 	Backup *backupfiles.Provenance
+	// CommandLine serves the commands in refusals. It may be zero.
+	CommandLine CommandLine
 	// Progress, if not nil, is updated during the copy.
 	Progress *Progress
 
@@ -169,12 +173,11 @@ type copying struct {
 	free    chan *batch   // empty batches for reuse
 	count   *Progress
 	journal *journal
-	others  *otherLogs // nil without a log
-	// relation is what the source is to the one before it in the log.
-	relation backupfiles.Relation
-	facts    runFacts
-	may      permissions
-	oldLog   bool    // the log's last run has schema 1
+
+	otherLogs []foundLog // those of the same target and filters in the folder; nil if the user has named the log
+	continues bool       // the log has keys of earlier runs
+	onlyAdds  bool       // the source is an older save, which neither updates nor deletes the keys in the log
+
 	snapshot *keeper // nil if no values are saved
 	begun    time.Time
 	took     time.Duration // time until everything was copied
@@ -195,13 +198,16 @@ type copying struct {
 	lost, back     tally                   // see facts
 	unproved       tally                   // see facts
 	theirs         tally                   // keys that were not deleted, because others have written them
-	filtered       tally                   // keys that were not deleted, because they were copied with other filters
-	spared         tally                   // keys that were not deleted, because they may be another server's
+	surplus        tally                   // see facts
 	wouldBeGone    map[string]bool         // keys that a dry run would have deleted
-	conflicted     sync.Once               // a dry run warns of its first conflict
-	repeats        repeats
-	hurrying       sync.WaitGroup // the requests of hurryReplicas
-	relative       *atomic.Bool   // some expiry times of the source were computed from PTTL
+	conflicted     sync.Once               // sets conflict
+	conflict       error                   // see conflictError
+	// wentBack holds all values that this run has logged, by the hashes of their keys, for slots in which
+	// the target may have gone back to older data. It is nil unless a copy that follows its source reads them again.
+	wentBack map[uint64][]version
+	repeats  repeats
+	hurrying sync.WaitGroup // the requests of hurryReplicas
+	relative *atomic.Bool   // some expiry times of the source were computed from PTTL
 
 	// changed holds the names of changed keys while the copy follows its
 	// source. It is nil during a full read, after which c.tidy deletes the
@@ -244,9 +250,9 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	c := &copying{Options: o, wanted: o.Slots, begun: time.Now(), count: cmp.Or(o.Progress, new(Progress)), owned: newOwned(),
 		refused: map[string]Refusal{}, runs: map[string]bool{}, stale: allSlots, relative: new(atomic.Bool),
 		wouldBeGone: map[string]bool{}}
-	c.may = permissionsOf(runFacts{}) // until a log tells of earlier runs
 	if o.Follow {
 		c.owned.sent = &history{versions: map[uint64][]version{}}
+		c.owned.equal = map[uint64]bool{}
 	}
 	c.pace = &admin.Pace{Rate: float64(o.MaxRate), Credit: paceCredit}
 	if c.to, err = newRoute(ctx, to, "target"); err != nil {
@@ -276,11 +282,9 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 	if s, undo := from.(snapshot); undo && err == nil && !o.DryRun {
 		err = s.disown()
 	}
-	if c.switched == nil { // or else clients are waiting, and the follower has done it
-		c.settleOtherLogs()
-	}
-	if err = errors.Join(err, c.close(err == nil)); err != nil {
+	if err = errors.Join(err, c.close(err == nil)); err != nil && c.switched != nil {
 		c.switched = nil
+		err = errors.Join(err, c.releaseSource(ctx)) // clients must stay with the source
 	}
 	for _, n := range losses.Notices("reading the source") {
 		c.warn(n)
@@ -296,17 +300,15 @@ func Copy(ctx context.Context, from Source, to *nodes.Nodes, o Options) (summary
 // open opens the log and the snapshot, and compares both sides with what the log
 // knows of them.
 func (c *copying) open(ctx context.Context, from Source) (err error) {
-	earlier := &resumeState{owned: c.owned}
 	switch {
 	case c.Log != "" || c.DefaultLog != "":
-		earlier, err = c.resume(ctx, from)
+		err = c.beginRun(ctx, from)
 	case !c.DryRun:
 		c.journal, err = scratchJournal()
 	}
 	if err != nil {
 		return err
 	}
-	c.source.Lineage, c.target.Lineage = earlier.lineages()
 	if c.Snapshot != "" && !c.DryRun {
 		if c.snapshot, err = openSnapshot(c.Snapshot, addresses(c.to.all), c.Log); err != nil {
 			return err

@@ -208,7 +208,8 @@ func TestFile(t *testing.T) {
 	source.Value("SELECT", "0")
 	source.Text("SAVE")
 	path := filepath.Join(dir, "dump.rdb")
-	if s := mustCopy(t, Files(path), target.nodes(), Options{}); s.OtherDBs != 1 {
+	o := Options{Without: []string{Databases}}
+	if s := mustCopy(t, Files(path), target.nodes(), o); s.OtherDBs != 1 {
 		t.Errorf("counted %d keys in other databases, want 1", s.OtherDBs)
 	}
 	compare(t, source, target)
@@ -222,7 +223,7 @@ func TestFile(t *testing.T) {
 	if err := os.WriteFile(path, padded, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	mustCopy(t, Files(path), target.nodes(), Options{}) // a file as Dragonfly writes it
+	mustCopy(t, Files(path), target.nodes(), o) // a file as Dragonfly writes it
 	compare(t, source, target)
 
 	text[len(text)-1] ^= 1 // in the checksum; any other byte may be a length, since the order of keys varies
@@ -265,15 +266,16 @@ func TestConflicts(t *testing.T) {
 	}
 	target.Value("PEXPIREAT", "a", "4000000000123")
 	folder, log := t.TempDir(), filepath.Join(t.TempDir(), "log")
-	for range 2 { // in the second run, the target already has the keys of the first
+	for _, value := range []string{"new", "newer"} { // in the second run, the target has the value of the first as its own
+		source.Text("SET", "a", value)
 		if err := os.RemoveAll(log); err != nil {
 			t.Fatal(err)
 		}
-		if s := mustCopy(t, from, to, Options{OnConflict: Replace, Snapshot: folder, Log: log}); s.Keys != 2 || s.Replaced != 2 {
+		if s := mustCopy(t, from, to, Options{OnConflict: Replace, Snapshot: folder, Log: log}); s.Keys != 1 || s.Replaced != 1 || s.Unchanged != 1 {
 			t.Errorf("replace: %+v", s)
 		}
-		if a := target.Text("GET", "a"); a != "new" {
-			t.Errorf("replace: a = %s, want new", a)
+		if a := target.Text("GET", "a"); a != value {
+			t.Errorf("replace: a = %s, want %s", a, value)
 		}
 	}
 	before, _, err := Snapshot(folder)

@@ -99,6 +99,12 @@ func (o *Origin) isHeirOf(earlier *Origin) bool {
 	return o.former != "" && o.former == earlier.History
 }
 
+// hasReloaded reports whether a restarted node has loaded a save with all that it had earlier. Its offset
+// proves that, but only a server that has had a replica counts its offset and saves it.
+func (o *Origin) hasReloaded(earlier *Origin) bool {
+	return o.isHeirOf(earlier) && lateFailoverLoses(o, earlier)
+}
+
 // continues reports whether a node still has the data that it had earlier.
 func (o *Origin) continues(earlier *Origin, rule failoverRule) known.Value[bool] {
 	// A reader endpoint leads to any of several replicas.
@@ -106,7 +112,7 @@ func (o *Origin) continues(earlier *Origin, rule failoverRule) known.Value[bool]
 		return known.Is(true)
 	}
 	if same, err := o.sameProcess(earlier).Get(); !same {
-		return known.Of(false, err)
+		return known.Of(o.hasReloaded(earlier) && rule(o, earlier), err)
 	}
 	switch {
 	case o.History == earlier.History || o.History == "" || earlier.History == "":

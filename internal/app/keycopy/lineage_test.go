@@ -27,6 +27,9 @@ func TestFindPossibleLosses(t *testing.T) {
 		return o
 	}
 	restarted := with(a, func(o *Origin) { o.Run, o.History, o.Started = "r2", "h2", 2000 })
+	reloaded := func(end int64) Origin {
+		return with(restarted, func(o *Origin) { o.former, o.formerEnd = "ha", end })
+	}
 	heir := Origin{Node: "c:1", ID: "C", Slots: a.Slots, Run: "rc", History: "hc", former: "ha", formerEnd: 51}
 	only := func(o Origin, history string, started int64) []Origin {
 		return []Origin{{Node: o.Node, Slots: o.Slots, History: history, Started: started}, b}
@@ -44,6 +47,9 @@ func TestFindPossibleLosses(t *testing.T) {
 		{"a restart", []Origin{restarted, b}, noFailoverLoses, "[0-9] [] []"},
 		{"a restart at another address", []Origin{with(restarted, func(o *Origin) { o.Node = "z:1" }), b}, noFailoverLoses, "[0-9] [] []"},
 		{"a restart from a snapshot", []Origin{with(restarted, func(o *Origin) { o.former = "ha" }), b}, noFailoverLoses, "[0-9] [] []"},
+		{"from one with all that was seen", []Origin{reloaded(51), b}, lateFailoverLoses, "[] [] []"},
+		{"from an earlier one", []Origin{reloaded(50), b}, lateFailoverLoses, "[0-9] [] []"},
+		{"the target's is from any", []Origin{reloaded(51), b}, anyFailoverLoses, "[0-9] [] []"},
 		{"it was a replica meanwhile", []Origin{with(a, func(o *Origin) { o.History, o.former = "h3", "h2" }), b}, noFailoverLoses, "[0-9] [] []"},
 		{"it replicates a stranger", []Origin{with(a, func(o *Origin) { o.History, o.demoted = "h2", true }), b}, noFailoverLoses, "[0-9] [] []"},
 		{"a failover of the target", []Origin{heir, b}, anyFailoverLoses, "[0-9] [] []"},

@@ -18,7 +18,7 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	c.Slots = slots.filter(c.wanted)
 	defer func() {
 		c.Slots = c.wanted
-		c.warnOfOldLog()
+		c.wentBack = nil
 		if err != nil {
 			c.stale = c.stale.with(slots)
 		}
@@ -28,6 +28,9 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 	}
 	c.verified = nil
 	c.owned.startReading(slots)
+	if err := c.recallValues(); err != nil {
+		return err
+	}
 	if _, err := c.deleteReappeared(ctx); err != nil { // or they would pass for keys of the target's own
 		return err
 	}
@@ -46,11 +49,9 @@ func (c *copying) readStale(ctx context.Context, from Source, flushed bool) (err
 		c.back.add(name)
 		doubted.add(slot.Of(name))
 	}
-	read := slots.except(c.stale)
-	if c.from != nil || c.lost.keys == 0 { // a log with the keys of two servers' backups stays in doubt as a whole
-		c.source.resolve(read.except(c.owned.leftSlots(borrowed | givenUp | c.sparingTie())))
-	}
-	c.target.resolve(read.except(c.owned.leftSlots(borrowed)).except(doubted))
+	settled := slots.except(c.stale).except(c.owned.leftSlots())
+	c.source.resolve(settled)
+	c.target.resolve(settled.except(doubted))
 	return c.logLineages()
 }
 

@@ -22,7 +22,7 @@ type Progress struct {
 	Keys, Bytes atomic.Int64 // number of written keys, and the size of their payloads; in a dry run, what would be written
 	Replaced    atomic.Int64 // written keys that the target already had as its own
 	Updated     atomic.Int64 // written keys that had the value of an earlier copy
-	Unchanged   atomic.Int64 // keys that an earlier run has written and that have not changed
+	Unchanged   atomic.Int64 // keys that the target already had with the same value and expiry
 	Deleted     atomic.Int64 // keys that were copied, and that the source no longer has
 	Again       atomic.Int64 // keys that were read twice, because their slots were read again
 	Rewritten   atomic.Int64 // keys that were written again, because a node of the target had failed

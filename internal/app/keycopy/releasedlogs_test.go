@@ -30,7 +30,7 @@ func TestLogsOfReleasesContinue(t *testing.T) {
 			if err := os.WriteFile(log, text, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: log, Assume: []string{AssumeDeleted}})
+			mustCopy(t, Running(source.nodes()), target.nodes(), Options{Log: log, Delete: true, Assume: []string{AssumeDeleted}})
 			got := target.Text("GET", "changed") + ", " + target.Text("GET", "gone") + ", " + target.Text("GET", "own")
 			if want := "new, , the target's own"; got != want {
 				t.Errorf("%s of %s: the keys changed, gone and own hold %q, want %q", name, release, got, want)

@@ -60,8 +60,8 @@ func (f *fetcher) checkRoomForDump(name []byte, size int) error {
 	}
 	return fmt.Errorf("source: key %.200q (%s) cannot be read in chunks, since it is a stream or a module's, keeps changing, "+
 		"or WATCH is forbidden. %s has room to send only %s, so it may evict keys or refuse writes: "+
-		"raise its maxmemory, leave the key out with --type or --match, or accept that with --allow-eviction",
-		name, human.Bytes(size), f.l.addr, human.Bytes(most))
+		"raise its maxmemory, or leave the key out with --type or --match. %s",
+		name, human.Bytes(size), f.l.addr, human.Bytes(most), f.c.CommandLine.to("accept that", "--allow-eviction"))
 }
 
 // watchSource begins to count what a running source evicts and refuses.

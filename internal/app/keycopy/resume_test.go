@@ -25,7 +25,7 @@ func TestResume(t *testing.T) {
 	source, target := start(t), start(t)
 	source.fill(4)
 	target.Text("SET", "theirs", "v")
-	o := Options{Log: filepath.Join(t.TempDir(), "log")}
+	o := mirroring(t)
 	from, to := Running(source.nodes()), target.nodes()
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 12 {
@@ -97,7 +97,7 @@ func TestResumeFromLog(t *testing.T) {
 		if err := os.WriteFile(path, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := Copy(context.Background(), from, to, Options{Log: path})
+		_, err := Copy(context.Background(), from, to, Options{Log: path, Delete: true})
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprintf("%s %s %s %s", target.Value("GET", "written").Text, target.Value("GET", "begun").Text, target.Value("GET", "gone").Text, target.Value("GET", "theirs").Text)
@@ -112,7 +112,7 @@ func TestResumeFromLog(t *testing.T) {
 func TestEmptiedSource(t *testing.T) {
 	source, target := start(t), start(t)
 	source.Text("MSET", "a", "v", "b", "v")
-	o := Options{Log: filepath.Join(t.TempDir(), "log")}
+	o := mirroring(t)
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 	source.Text("FLUSHALL")
 	if _, err := Copy(context.Background(), Running(source.nodes()), target.nodes(), o); err == nil || !strings.Contains(err.Error(), "copied before (2)") {
@@ -127,34 +127,36 @@ func TestLogOfAnotherCopy(t *testing.T) {
 	source, target, other := start(t), start(t), start(t)
 	o := Options{Log: filepath.Join(t.TempDir(), "log")}
 	mustCopy(t, Running(source.nodes()), target.nodes(), o)
-	if _, err := Copy(context.Background(), Running(source.nodes()), other.nodes(), o); err == nil || !strings.Contains(err.Error(), "another log with --log") {
+	if _, err := Copy(context.Background(), Running(source.nodes()), other.nodes(), o); err == nil || !strings.Contains(err.Error(), "To begin another log, pass --log") {
 		t.Errorf("Copy with the log of another copy: got %v, want a refusal", err)
 	}
 }
 
-// TestAnotherBackupOfTheSameName copies the dump.rdb of two servers into one target.
-func TestAnotherBackupOfTheSameName(t *testing.T) {
-	target, o := start(t), Options{Log: filepath.Join(t.TempDir(), "log")}
-	dump := func(keys ...string) Source {
-		dir := t.TempDir()
-		source := start(t, "--dir", dir)
-		for _, key := range keys {
-			source.Text("SET", key, "v")
+// TestOtherFileAsLog names files that a copy must neither truncate nor continue.
+func TestOtherFileAsLog(t *testing.T) {
+	source, target := start(t), start(t)
+	source.Text("SET", "a", "v")
+	snapshot := LogLine{Event: EventBegin, Schema: LogSchema, Source: []string{snapshotFile}, Target: []string{target.addr}}
+	for _, text := range []string{
+		"a note",
+		"a note\nof two lines",
+		`{"event":"begin","schema":1,"nodes":["h:1"]}` + "\n" + `{"event":"mo`,
+		string(snapshot.Append(nil)),
+	} {
+		o := logged(t)
+		if err := os.WriteFile(o.Log, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
 		}
-		source.Text("SAVE")
-		return Files(filepath.Join(dir, "dump.rdb"))
-	}
-	mustCopy(t, dump("order:1", "order:2"), target.nodes(), o)
-	sessions := dump("session:1", "session:2", "session:3")
-	for range 2 { // the second time, it has keys in common with the log
-		if _, err := Copy(context.Background(), sessions, target.nodes(), o); err == nil || target.Text("DBSIZE") != "5" {
-			t.Fatalf("%s of 5 keys are on the target, with the error %v", target.Text("DBSIZE"), err)
+		refused(t, Running(source.nodes()), target.nodes(), o, "To begin another log")
+		if now := testkit.ReadFile(t, o.Log); string(now) != text {
+			t.Errorf("the file %q now holds %q", text, now)
 		}
 	}
-	o.Assume = []string{AssumeDeleted}
-	mustCopy(t, sessions, target.nodes(), o)
-	o.Assume = nil
-	if mustCopy(t, dump("session:1", "session:2"), target.nodes(), o); target.Text("DBSIZE") != "2" {
-		t.Errorf("a later dump leaves %s keys, want its own 2", target.Text("DBSIZE"))
+	target.wantKeys(0)
+
+	o := logged(t)
+	if err := os.WriteFile(o.Log, []byte(`{"event":"begin","sch`), 0o600); err != nil { // a killed copy has left that
+		t.Fatal(err)
 	}
+	mustCopy(t, Running(source.nodes()), target.nodes(), o)
 }

@@ -63,9 +63,6 @@ func (w *writer) single(i *item) error {
 		if act == keep && !w.c.DryRun { // correct the log, which may list the key as written by the copy
 			err = errors.Join(err, w.c.journal.record(EventKept, "", LogKey{Name: i.key}))
 		}
-		if act == unchanged && i.found {
-			err = w.c.journal.record(EventFound, "", LogKey{Name: i.key})
-		}
 		if err != nil || !act.writes() || w.c.DryRun {
 			return err
 		}
@@ -99,9 +96,7 @@ func (w *writer) attempt(i *item, act action, there bool) (again bool, err error
 		return false, err
 	}
 	if refusal == "" {
-		if !there {
-			w.c.keyCount.added.Add(1)
-		}
+		w.c.acknowledge(i, there)
 		return false, w.c.journal.written(number)
 	}
 	return w.refusal(i, refusal)

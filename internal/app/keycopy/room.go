@@ -121,8 +121,8 @@ func (c *copying) checkRoomKnown(ctx context.Context) error {
 	if err == nil || slices.Contains(c.Assume, AssumeRoom) || !c.mayHaveForeignKeys(ctx) {
 		return nil
 	}
-	return fmt.Errorf("%w. It holds other keys, which it might evict: allow INFO memory or CONFIG GET there, "+
-		"or pass --assume %s if the copy fits", err, AssumeRoom)
+	return fmt.Errorf("%w. It holds other keys, which it might evict: allow INFO memory or CONFIG GET there. %s",
+		err, c.CommandLine.to("go on if the copy fits", "--assume", AssumeRoom))
 }
 
 // unknownRoom returns an error that names a serving node which may evict keys at

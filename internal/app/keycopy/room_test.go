@@ -30,7 +30,7 @@ func TestRoom(t *testing.T) {
 	if has := target.Text("DBSIZE"); has != "1" {
 		t.Errorf("the target has %s keys, want only its original one", has)
 	}
-	mustCopy(t, from, to, Options{Log: o.Log, Names: glob.Selection{Match: []string{"key:1*"}}}) // copies 111 keys
+	mustCopy(t, from, to, Options{Names: glob.Selection{Match: []string{"key:1*"}}}) // copies 111 keys
 	target.Text("CONFIG", "SET", "maxmemory", "20mb")
 	mustCopy(t, from, to, o)
 	target.Text("CONFIG", "SET", "maxmemory", strconv.Itoa(usedBytes(t, target)+2<<20))

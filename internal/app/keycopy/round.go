@@ -2,6 +2,7 @@ package keycopy
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -22,7 +23,10 @@ type sourceOffsets struct {
 func (f *follower) copy(ctx context.Context, names []string) error {
 	var rest []string
 	for group := range slices.Chunk(names, namesAtOnce) {
-		keys := slices.DeleteFunc(bytesOf(group), func(name []byte) bool { return admin.IsLock(name) || !f.c.picks(name) })
+		keys := slices.DeleteFunc(bytesOf(group), func(name []byte) bool { return admin.IsLock(name) })
+		changed := len(keys)
+		keys = slices.DeleteFunc(keys, func(name []byte) bool { return !f.c.picks(name) })
+		f.leftOut = f.leftOut || len(keys) < changed
 		there, err := f.from.askEach(ctx, wordExists, keys)
 		if err != nil {
 			return err
@@ -42,6 +46,7 @@ func (f *follower) copy(ctx context.Context, names []string) error {
 	err := f.c.pass(ctx, named{f.source, f.from, rest}, f.c.write)
 	f.counts.Followed.Add(f.c.count.Keys.Load() + f.c.count.Again.Load())
 	f.counts.addLosses(f.c.count)
+	f.leftOut = f.leftOut || f.c.count.LeftOut.Load() > 0
 	f.c.changed, f.c.count = nil, f.counts
 	gone := f.changed.takeGone()
 	if err != nil {
@@ -52,7 +57,10 @@ func (f *follower) copy(ctx context.Context, names []string) error {
 
 // remove deletes those keys on the target that the copy has written. The source has
 // just said that it lacks them.
-func (f *follower) remove(ctx context.Context, gone [][]byte) error {
+func (f *follower) remove(ctx context.Context, gone [][]byte) (err error) {
+	if slices.ContainsFunc(gone, func(name []byte) bool { return f.c.owned.wasEqual(name) && !f.c.owned.has(name) }) {
+		f.c.warn(othersKeysKept.New("the source has deleted keys that the target had before this copy: they are the target's own, and stay"))
+	}
 	gone = slices.DeleteFunc(gone, func(name []byte) bool { return !f.c.owned.has(name) })
 	if len(gone) == 0 {
 		return nil
@@ -63,6 +71,11 @@ func (f *follower) remove(ctx context.Context, gone [][]byte) error {
 		return err
 	}
 	gone = slices.DeleteFunc(gone, func(name []byte) bool { return f.c.stale.has(slot.Of(name)) })
+	if !f.c.Delete {
+		if gone, err = f.withoutFlushed(ctx, gone); err != nil {
+			return err
+		}
+	}
 	for names := range slices.Chunk(gone, namesAtOnce) {
 		names, err := f.c.deletable(ctx, names)
 		if err != nil {
@@ -81,6 +94,33 @@ func (f *follower) remove(ctx context.Context, gone [][]byte) error {
 		}
 	}
 	return nil
+}
+
+// hearLimit is how long a deletion waits for the replication streams, before the round is tried again.
+const hearLimit = 2 * time.Second
+
+// withoutFlushed returns those of some missing keys that the source has deleted one by one. A key that had
+// changed just before a flush is missing too, and the watchers may not have heard of that flush yet. So it
+// waits until they have reached the offsets at which the source has just been observed.
+func (f *follower) withoutFlushed(ctx context.Context, gone [][]byte) ([][]byte, error) {
+	observed := sourceOffsets{at: time.Now(), offsets: map[string]int64{}}
+	for _, p := range f.c.source.primaries {
+		observed.offsets[p.Node] = p.Offset
+	}
+	limited, cancel := context.WithTimeout(ctx, hearLimit)
+	defer cancel()
+	for len(gone) > 0 && !f.reached(observed) {
+		if await.Pause(limited, time.Millisecond) != nil {
+			return nil, fmt.Errorf("deletions wait for the source to send its changes: %w", limited.Err())
+		}
+	}
+	return slices.DeleteFunc(gone, func(name []byte) bool {
+		flushed := f.flushes.has(slot.Of(name))
+		if flushed { // copyFlushed decides first in the next round
+			f.changed.requeue([]string{string(name)})
+		}
+		return flushed
+	}), f.failed()
 }
 
 // round copies the changed keys. It postpones large values that were copied

@@ -169,11 +169,21 @@ func (c *copying) hurryReplicas(ctx context.Context) {
 	}
 }
 
+// keptFacts returns the facts about keys that stay on the target although the source lacks them.
+func (c *copying) keptFacts() *facts {
+	return &facts{surplus: c.surplus, lost: c.lost, back: c.back, unproved: c.unproved, line: c.CommandLine, deleteFlags: c.deleteFlags()}
+}
+
 // readFacts asks the servers. It asks the source last, so that its pause has
 // lasted through everything else.
 func (q *doneCheck) readFacts(ctx context.Context) (f *facts, err error) {
 	c := q.c
-	f = &facts{unread: c.unreadSlots(), lost: c.lost, back: c.back, unproved: c.unproved, cut: c.to.cut.tally()}
+	f = c.keptFacts()
+	f.unread = c.unreadSlots()
+	f.cut = c.to.cut.tally()
+	if !c.DryRun { // which has warned of it
+		f.leftBehind = c.refuseOtherDatabases(c.count.OtherDBs.Load())
+	}
 	f.refused = lists.SumOf(c.refusals(), func(r Refusal) int64 { return r.Keys })
 	if c.count.Seen.Load() == 0 && !c.Follow {
 		f.elsewhere = c.count.OtherDBs.Load()

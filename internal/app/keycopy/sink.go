@@ -140,7 +140,8 @@ type item struct {
 	// judge sets these.
 	over    author // who has written the value that the item overwrites
 	counted bool   // it is in Progress.Keys
-	found   bool   // its key was copied only with other filters, or from other paths, so far
+
+	equal bool // the target has this value and expiry, but as its own; settleOwner sets it
 
 	value rdb.Fingerprint // zero until version has computed it
 }

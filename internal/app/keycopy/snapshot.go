@@ -38,7 +38,7 @@ func openSnapshot(folder string, target []string, log string) (_ *keeper, err er
 	if err = errors.Join(err, os.MkdirAll(folder, 0o700)); err != nil {
 		return nil, fmt.Errorf("snapshot: %w", err)
 	}
-	j, err := openJournal(filepath.Join(folder, snapshotFile), target, &resumeState{owned: newOwned()}, false)
+	j, err := openJournal(filepath.Join(folder, snapshotFile), target, newResumeState(newOwned(), new(Options)), false)
 	if err != nil {
 		return nil, err
 	}
@@ -59,16 +59,6 @@ func (k *keeper) needs(name []byte, act action, there bool) bool {
 		k.done[at] = true
 	}
 	return !k.done[at] || act == replaceForeign // a client may have created it just before the copy did
-}
-
-// expire makes needs true again for a key, since a client may have written it.
-func (k *keeper) expire(name []byte) {
-	if k == nil {
-		return
-	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	delete(k.done, maphash.Bytes(k.seed, name))
 }
 
 // save writes values to the snapshot.

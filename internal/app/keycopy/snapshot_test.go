@@ -28,7 +28,7 @@ func TestSnapshotOfASwitch(t *testing.T) {
 		source.Value("DEL", "tenant", "deleted")
 	})
 	from, to := Running(source.nodes()), target.nodes()
-	mustCopy(t, from, to, Options{Log: o.Log, Names: glob.Selection{Match: []string{"tenant"}}})
+	mustCopy(t, from, to, Options{Names: glob.Selection{Match: []string{"tenant"}}})
 	source.Value("DEL", "tenant")
 	mustCopy(t, from, to, Options{Log: o.Log})
 	source.Text("SET", "added", "new")

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
@@ -20,8 +21,8 @@ type Switch struct {
 	// attempted. The attempt pauses writes on the source.
 	MaxLag time.Duration
 	// Pause is how long, at most, the source pauses writes while the last
-	// changes are copied. A second pause of the same length follows, during
-	// which clients can switch. The source ends each pause by itself.
+	// changes are copied. After that, it stays paused. Only if the copy leaves keys
+	// behind, which others still need, does it end a second pause of this length by itself.
 	Pause time.Duration
 }
 
@@ -34,6 +35,9 @@ type Switched struct {
 	Held  time.Duration `json:"held_nanos"`   // how long writes had been paused before At
 	Tries int           `json:"tries"`        // number of attempts, including this one
 	Rest  int64         `json:"keys_at_last"` // keys that were copied while writes were paused
+	// StaysPaused holds the addresses of the source's primaries, which hold writes until they get CLIENT
+	// UNPAUSE. It is empty if the copy has left keys behind, so that the pause ends soon.
+	StaysPaused []string `json:"stays_paused,omitempty"`
 }
 
 // The limits of a switch.
@@ -48,6 +52,8 @@ const (
 	// strayLimit is how long a replica that has left the source may take to say
 	// whether it has become a primary.
 	strayLimit = 500 * time.Millisecond
+	// lastingPause stands for a pause without an end, which CLIENT PAUSE does not offer.
+	lastingPause = 365 * 24 * time.Hour
 )
 
 // switchOver makes the source delay (hold) all writes, copies the last changes,
@@ -56,10 +62,10 @@ const (
 //
 //	check everything ─► hold writes ─► copy the rest ─► hold writes anew ─► check what has changed ─► switch
 //
-// The source ends each pause by itself, so killing the copy only delays
-// clients. The second pause gives them the full Switch.Pause to switch. It also
-// lets switchOver copy any writes that the source accepted after the first
-// pause expired.
+// The source ends both pauses by itself, so killing the copy before the switch only
+// delays clients. The second pause lets switchOver copy any writes that the source
+// accepted after the first had expired. At the switch, the pause becomes a lasting
+// one, since nobody knows how long clients take to leave the source.
 func (f *follower) switchOver(ctx context.Context) (done bool, err error) {
 	if time.Since(f.tried) < switchRetry {
 		return false, nil
@@ -79,7 +85,7 @@ func (f *follower) switchOver(ctx context.Context) (done bool, err error) {
 		return true, nil
 	}
 	f.tried = time.Now()
-	released := f.release(ctx)
+	released := f.c.releaseSource(ctx)
 	if _, notNow := errors.AsType[errNotNow](err); !notNow || released != nil {
 		return false, errors.Join(err, released)
 	}
@@ -133,7 +139,7 @@ func (f *follower) pauseAndFinish(ctx context.Context) error {
 	var held time.Time
 	for _, limit := range []time.Duration{pause, pause / 2} { // clients must have half of the second pause left
 		held = time.Now()
-		if err := f.hold(ctx); err != nil {
+		if err := f.c.holdSource(ctx, pause); err != nil {
 			return err
 		}
 		if equal, err := f.catchUp(ctx, held.Add(limit)); err != nil {
@@ -150,9 +156,16 @@ func (f *follower) pauseAndFinish(ctx context.Context) error {
 	if f.besideKeys.Load() {
 		err = f.c.refuseSwitch(limited, f.source)
 	}
+	lasts := !f.leavesKeysBehind(limited)
 	if err == nil {
 		source := func(ctx context.Context) (*sourceFacts, error) { return f.pausedFacts(ctx, owners) }
 		err = f.c.establish(limited, f.source, ending{source: source, paused: true, hurried: true})
+	}
+	w := &Switched{Until: held.Add(pause), Tries: f.tries, Rest: f.counts.Followed.Load() - before}
+	if err == nil && lasts {
+		w.Until = time.Now().Add(lastingPause)
+		w.StaysPaused = lists.Map(f.c.source.primaries, func(p primary) string { return p.Node })
+		err = f.c.holdSource(ctx, lastingPause)
 	}
 	if ctx.Err() == nil && !time.Now().Before(held.Add(pause/2)) {
 		return late
@@ -161,11 +174,23 @@ func (f *follower) pauseAndFinish(ctx context.Context) error {
 		err = f.note(true)
 	}
 	if err == nil {
-		now := time.Now()
-		rest := f.counts.Followed.Load() - before
-		f.c.switched = &Switched{At: now, Until: held.Add(pause), Held: now.Sub(begun), Tries: f.tries, Rest: rest}
+		w.At = time.Now()
+		w.Held = w.At.Sub(begun)
+		f.c.switched = w
 	}
 	return err
+}
+
+// leavesKeysBehind reports whether the source has keys that were not copied, or may have. Others then still need it.
+func (f *follower) leavesKeysBehind(ctx context.Context) bool {
+	if f.leftOut || f.counts.LeftOut.Load() > 0 {
+		return true
+	}
+	if !slices.Contains(f.c.Without, Databases) { // so refuseSwitch has found none
+		return false
+	}
+	keys, err := countOtherDatabases(ctx, f.source)
+	return keys > 0 || err != nil
 }
 
 // sourceFacts returns the roles in the source, which has just been observed.
@@ -246,24 +271,27 @@ func sameOwners(a, b *slot.Topology) bool {
 	return true
 }
 
-// hold pauses writes on every source primary for Switch.Pause.
-func (f *follower) hold(ctx context.Context) error {
-	millis := strconv.FormatInt(f.c.Switch.Pause.Milliseconds(), 10)
-	if err := f.sendToPrimaries(ctx, "CLIENT", "PAUSE", millis, "WRITE"); err != nil {
+// holdSource pauses writes on every source primary.
+func (c *copying) holdSource(ctx context.Context, pause time.Duration) error {
+	millis := strconv.FormatInt(pause.Milliseconds(), 10)
+	if err := c.from.sendToPrimaries(ctx, "CLIENT", "PAUSE", millis, "WRITE"); err != nil {
 		return fmt.Errorf("the source cannot hold writes: %w", err)
 	}
 	return nil
 }
 
-// release lets the source accept writes again.
-func (f *follower) release(ctx context.Context) error {
+// releaseSource lets the source accept writes again.
+func (c *copying) releaseSource(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), replyTimeout)
 	defer cancel()
-	return f.sendToPrimaries(ctx, "CLIENT", "UNPAUSE")
+	if err := c.from.sendToPrimaries(ctx, "CLIENT", "UNPAUSE"); err != nil {
+		return fmt.Errorf("the source may still hold writes, until its primaries get CLIENT UNPAUSE: %w", err)
+	}
+	return nil
 }
 
-// sendToPrimaries sends a command to all source primaries concurrently.
-func (f *follower) sendToPrimaries(ctx context.Context, words ...any) error {
-	_, err := nodes.AskServing(f.from.now.Load(), func(i int) (any, error) { return f.source.nodes.Do(ctx, i, words...) })
+// sendToPrimaries sends a command to all primaries concurrently.
+func (r *route) sendToPrimaries(ctx context.Context, words ...any) error {
+	_, err := nodes.AskServing(r.now.Load(), func(i int) (any, error) { return r.all.Do(ctx, i, words...) })
 	return err
 }

@@ -41,8 +41,10 @@ func (c *copying) prepareUndo(ctx context.Context, s snapshot) (Source, error) {
 		}
 	}
 	if newer.keys > 0 && rule != Skip && !c.DryRun {
-		return nil, fmt.Errorf("others have written to replaced keys since the copy (%d), such as %.200q, so nothing was rolled back: "+
-			"--on-conflict skip keeps their values, --on-conflict replace puts back all", newer.keys, newer.example)
+		return nil, fmt.Errorf("others have written to replaced keys since the copy (%d), such as %.200q, so nothing was rolled back. %s. %s",
+			newer.keys, newer.example,
+			c.CommandLine.to("keep their values", "--on-conflict", string(Skip)),
+			c.CommandLine.to("put back all", "--on-conflict", string(Replace)))
 	}
 	if unknown.keys > 0 {
 		c.warn(undoUnchecked.Newf("keys are rolled back although no log shows whether others have written them since the copy (%d), such as %.200q",
@@ -77,7 +79,7 @@ func (s snapshot) versions() (map[string][]version, error) {
 				}
 			}
 			return nil
-		})
+		}, nil)
 		if failed == nil {
 			failed = j.file.Close()
 		}

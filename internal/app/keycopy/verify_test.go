@@ -10,8 +10,7 @@ import (
 	"slotbench/internal/testkit"
 )
 
-// TestVerify changes keys on both sides after the copy. The next run must
-// report them.
+// TestVerify changes keys of the target between a copy and its comparison, which must report them.
 func TestVerify(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -25,10 +24,14 @@ func TestVerify(t *testing.T) {
 	if v := mustCopy(t, from, to, o).Verified; v.Same != keys || v.Changed+v.Different != 0 {
 		t.Errorf("got %+v, want %d equal keys", v, keys)
 	}
-	target.Value("SADD", "many", "another")
-	target.Value("PERSIST", "expires:1")
-	target.Value("XADD", "stream:1", "*", "f", "v")
-	v := incomplete(t, from, to, o, "3 keys differ").Verified
+	o.Progress = new(Progress)
+	spoiled := &losingSource{running{source.nodes()}, func() {
+		testkit.Until(t, "all keys are compared", func() bool { return o.Progress.Unchanged.Load() == keys })
+		target.Value("SADD", "many", "another")
+		target.Value("PERSIST", "expires:1")
+		target.Value("XADD", "stream:1", "*", "f", "v")
+	}}
+	v := incomplete(t, spoiled, to, o, "3 keys differ").Verified
 	slices.Sort(v.Examples)
 	if want := []string{"expires:1", "many", "stream:1"}; v.Same != keys-3 || !slices.Equal(v.Examples, want) || v.Different != 3 {
 		t.Errorf("%+v, want %q to differ", v, want)

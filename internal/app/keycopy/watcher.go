@@ -46,7 +46,7 @@ type watcher struct {
 
 // errNoPSYNC is the error for a server that accepts no replicas.
 var errNoPSYNC = errors.New("the source does not allow replication of its changes, as is usual for managed services. " +
-	"Copy without --follow, and repeat the same command: each run brings the target up to date. Stop the writers before the last run")
+	"Copy without --follow, and repeat the same command with --delete: each run brings the target up to date. Stop the writers before the last run")
 
 // run reads the changes of the primary until ctx ends.
 func (w *watcher) run(ctx context.Context) {

@@ -178,17 +178,13 @@ func (w *writer) logBatch(b *batch) (number int64, err error) {
 	if w.c.journal == nil {
 		return 0, nil
 	}
-	var kept, found []LogKey
+	var kept []LogKey
 	w.keys = w.keys[:0]
 	for n := range b.items {
 		switch i := &b.items[n]; w.actions[n] {
 		case keep:
 			kept = append(kept, LogKey{Name: i.key})
-		case unchanged:
-			if i.found {
-				found = append(found, LogKey{Name: i.key})
-			}
-		case undecided:
+		case unchanged, undecided:
 		case replaceAgain:
 			if k, log := w.c.repeats.filter(i.logKey(replaceAgain)); log {
 				w.keys = append(w.keys, k)
@@ -197,7 +193,7 @@ func (w *writer) logBatch(b *batch) (number int64, err error) {
 			w.keys = append(w.keys, i.logKey(w.actions[n]))
 		}
 	}
-	if err := errors.Join(w.c.journal.record(EventKept, "", kept...), w.c.journal.record(EventFound, "", found...)); err != nil {
+	if err := w.c.journal.record(EventKept, "", kept...); err != nil {
 		return 0, err
 	}
 	return w.c.journal.begin(w.l.addr, w.keys)
@@ -258,17 +254,14 @@ func (w *writer) decide(b *batch, conflict *error) error {
 // reports whether the target has the key.
 func (c *copying) judge(i *item, there bool) (action, error) {
 	there = there && !c.wouldBeGone[string(i.key)]
-	if !c.may.update && there && c.owned.isLeft(i.key) {
+	if c.onlyAdds && there && c.owned.isLeft(i.key) {
 		c.count.Kept.Add(1)
 		return unchanged, nil // keep would take the key out of the log
 	}
-	before := c.owned.claim(i, !there || c.OnConflict == Replace)
-	i.found = before.ties&(otherFilters|otherPath|lacked) != 0
+	replaces := c.OnConflict == Replace && !i.equal
+	before := c.owned.claim(i, !there || replaces)
 	if c.owned.isFollowed(i.key) {
 		c.owned.sent.push(c.owned.hash(i.key), i.version())
-	}
-	if there && !before.ours {
-		c.others.noteConflict(c.owned.hash(i.key))
 	}
 	switch {
 	case before.same && there && c.target.Suspect.has(slot.Of(i.key)):
@@ -282,15 +275,19 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 			i.over = byCopy
 		}
 		return replaceAgain, nil
+	case there && !before.ours && i.equal && c.OnConflict != Skip:
+		c.count.Unchanged.Add(1)
+		c.owned.noteEqual(i.key)
+		return keep, nil
 	case there && !before.ours && c.OnConflict != Replace:
 		c.count.Kept.Add(1)
 		if c.OnConflict != Skip && c.DryRun {
-			c.conflicted.Do(func() { c.warn(wouldFail.Newf("the real copy would fail: %v", conflictError(i.key))) })
+			c.warn(wouldFail.Newf("the real copy would fail: %v", c.conflictError(i.key)))
 		}
 		if c.OnConflict == Skip || c.DryRun {
 			return keep, nil
 		}
-		return keep, conflictError(i.key)
+		return keep, c.conflictError(i.key)
 	case there && !before.ours:
 		c.countWrite(i, byOthers)
 		return replaceForeign, nil
@@ -311,11 +308,16 @@ func (c *copying) disown(i *item) {
 	c.uncount(i)
 }
 
-// conflictError returns the error for a key that the copy must not overwrite.
-func conflictError(key []byte) error {
-	return fmt.Errorf("the target already has the key %.200q, and the copy overwrites nothing unless you ask for it: "+
-		"--on-conflict skip keeps the target's value, --on-conflict replace takes the source's. "+
-		"If an earlier copy of this source wrote the key, name its log with --log", key)
+// acknowledge records that the target has accepted an item. there reports whether it had the key.
+func (c *copying) acknowledge(i *item, there bool) {
+	if !there {
+		c.keyCount.added.Add(1)
+	}
+	// If the key shows its previous value again, a client has written that. But
+	// unlike a round, a full pass may read a key twice, and then write either value last.
+	if c.Follow && (c.changed != nil || !c.owned.claimedTwice(i.key)) {
+		c.owned.sent.keepLast(c.owned.hash(i.key))
+	}
 }
 
 // restore writes the keys of a batch according to their actions.
@@ -342,8 +344,8 @@ func (w *writer) restore(b *batch) error {
 		if reply.IsError() {
 			w.refusedCreate(&b.items[n], string(reply.Text))
 			w.later = append(w.later, &b.items[n])
-		} else if !w.there[n] {
-			w.c.keyCount.added.Add(1)
+		} else {
+			w.c.acknowledge(&b.items[n], w.there[n])
 		}
 	}
 	return nil

@@ -10,7 +10,7 @@
 //	backups.go     groups the saves into backups, by lineage.go, shards.go, times.go and names.go
 //	choose.go      keeps one whole backup, and the saves that the user has named
 //	layout.go      finds out whether these are the nodes of a cluster
-//	provenance.go  keeps the evidence, so that a later backup can be compared with this one, by dates.go
+//	provenance.go  keeps the facts, so that a later backup can be compared with this one
 //
 // The evidence has one order:
 //

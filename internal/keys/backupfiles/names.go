@@ -61,12 +61,12 @@ func (s *Save) contradictsDates(other *Save) bool {
 		return false
 	}
 	order, _ := compareByFacts(s, other)
-	return order*cmp.Compare(s.stamp, other.stamp) < 0 || s.isCloserThan(other, s.stamp, other.stamp)
+	return order*cmp.Compare(s.stamp, other.stamp) < 0 || s.isCloserThanDates(other)
 }
 
-// isCloserThan reports whether two saves were written closer together than two stamps allow.
-func (s *Save) isCloserThan(other *Save, stamp, otherStamp string) bool {
-	own, others := dayUnix(stamp), dayUnix(otherStamp)
+// isCloserThanDates reports whether two saves were written closer together than the dates in their names allow.
+func (s *Save) isCloserThanDates(other *Save) bool {
+	own, others := dayUnix(s.stamp), dayUnix(other.stamp)
 	timed := min(s.savedUnix(), other.savedUnix(), own, others) > 0
 	return timed && secondsApart(s.savedUnix(), other.savedUnix()) < secondsApart(own, others)-daySeconds
 }

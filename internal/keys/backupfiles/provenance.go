@@ -6,14 +6,11 @@ import (
 	"io"
 	"maps"
 	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/base/unpack"
 	"slotbench/internal/redis/rdb"
 )
 
@@ -28,9 +25,7 @@ type Provenance struct {
 
 // SaveFacts is the evidence about one save. A field is zero if it is unknown.
 type SaveFacts struct {
-	// Path names the save, and Argument the file, folder or archive that the user gave for it.
-	// Both are relative to the current folder if they lie in it. A pipe has neither.
-	Path      string   `json:"path,omitempty"`
+	// Argument is the file, folder or archive that the user gave for the save. It serves only messages. A pipe has none.
 	Argument  string   `json:"argument,omitempty"`
 	SavedUnix int64    `json:"saved,omitempty"`
 	History   string   `json:"history,omitempty"` // the replication id
@@ -99,14 +94,10 @@ func copyEnds(out io.Writer, path string) (length int64, err error) {
 	return length, err
 }
 
-// descriptor matches the paths that stand for another input in every process.
-var descriptor = regexp.MustCompile(`^/dev/(stdin$|fd/)|^/proc/[^/]+/fd/`)
-
 func (s *Save) facts(bytes int64) SaveFacts {
 	f := SaveFacts{Shard: s.members, Epoch: s.epoch}
-	if s.argument != "-" && unpack.Exists(s.argument) && !descriptor.MatchString(s.argument) {
-		f.Path = normalPath(s.name)
-		f.Argument = normalPath(s.argument)
+	if s.argument != "-" {
+		f.Argument = s.argument
 	}
 	if s.isTimed() {
 		f.SavedUnix = s.TakenUnix()
@@ -123,98 +114,48 @@ func (s *Save) facts(bytes int64) SaveFacts {
 	return f
 }
 
-// normalPath returns one spelling for all of a path. It follows no link, since a link such as latest/ is meant to change.
-func normalPath(path string) string {
-	here, err := os.Getwd()
-	if err != nil {
-		return filepath.Clean(path)
-	}
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(here, path)
-	}
-	if below, err := filepath.Rel(here, path); err == nil && filepath.IsLocal(below) {
-		return below
-	}
-	return filepath.Clean(path)
-}
-
-// save returns a dump with these facts and a name, to which the rules for saves apply.
-func (f *SaveFacts) save(name string) *Save {
+// save returns a dump with these facts, to which the rules for saves apply.
+func (f *SaveFacts) save() *Save {
 	return &Save{
 		file:     &file{kind: dump},
 		header:   rdb.Info{CreatedUnix: f.SavedUnix, ReplicationOffset: f.Offset},
 		history:  f.History,
-		naming:   namingOf(name),
 		identity: identity{members: f.Shard, epoch: f.Epoch, hasEpochs: f.Epoch > 0},
 	}
 }
 
-// Proof is the evidence that two backups are of the same servers. A greater one is stronger.
-type Proof int
-
-// The proofs.
-const (
-	NoProof     Proof = iota
-	SamePath          // or paths that differ only in a date
-	SameID            // of a node or a replication history
-	SameContent       // the same files
-)
-
 // Relation is what a backup is to an earlier one.
 type Relation struct {
-	Proof   Proof
+	Same    bool // an equal checksum, node id or replication id shows that it is of the same servers
 	Older   bool // it has the data of an earlier time
 	Partial bool // it may lack some of the servers
 }
 
-// RelationTo compares a backup with one that was read before, by the evidence in the order of the package's comment.
+// RelationTo compares a backup with one that was read before. Only facts in the files count, and no path or name.
 // Different replication ids prove nothing, since a restart changes them.
 func (p *Provenance) RelationTo(earlier *Provenance) (r Relation) {
 	if p.Content == earlier.Content {
-		return Relation{Proof: SameContent}
+		return Relation{Same: true}
 	}
-	if p.isOfOtherNodes(earlier) {
-		return Relation{Older: p.latest().compare(earlier.latest()) < 0}
-	}
-	counterparts := 0
-	paths := lists.Map(p.Saves, func(f SaveFacts) *datedPath { return datedPathOf(f.Path, f.SavedUnix) })
+	r.Partial = len(p.Saves) < len(earlier.Saves)
 	for _, old := range earlier.Saves {
 		found := false
-		oldPath := datedPathOf(old.Path, old.SavedUnix)
-		for n, now := range p.Saves {
-			if proof := now.proofFor(&old, paths[n], oldPath); proof != NoProof {
+		for _, now := range p.Saves {
+			if now.sharesID(&old) {
 				found = true
-				r.Proof = max(r.Proof, proof)
 				r.Older = r.Older || now.compare(&old) < 0
 			}
 		}
-		if found {
-			counterparts++
-		}
+		r.Same = r.Same || found
+		lacksShard := !found && len(old.Shard) > 0 && len(p.Cluster) > 0
+		r.Partial = r.Partial || lacksShard
 	}
-	if r.Proof == NoProof { // within one folder or archive, the subfolders may have new names each time
-		now, old := p.latest(), earlier.latest()
-		r.Older = now.compare(old) < 0
-		path, oldPath := datedPathOf(now.asNamed(), now.SavedUnix), datedPathOf(old.asNamed(), old.SavedUnix)
-		if isSamePath(path, oldPath, now.save(path.name), old.save(oldPath.name)) {
-			r.Proof = SamePath
-		}
-		counterparts = len(p.Saves)
+	r.Same = r.Same && !p.isOfOtherNodes(earlier)
+	if !r.Same {
+		r.Older = p.latest().compare(earlier.latest()) < 0
 	}
-	r.Partial = !p.Whole && min(counterparts, len(p.Saves)) < len(earlier.Saves)
+	r.Partial = r.Partial && !p.Whole
 	return r
-}
-
-// MayFollow reports whether a backup is later than another, and no ids show them to be of different servers.
-func (p *Provenance) MayFollow(earlier *Provenance) bool {
-	return !p.isOfOtherNodes(earlier) && p.latest().compare(earlier.latest()) > 0
-}
-
-// SharesPath reports whether two backups have a save at exactly the same path. A pipe has no path.
-func (p *Provenance) SharesPath(other *Provenance) bool {
-	return slices.ContainsFunc(p.Saves, func(a SaveFacts) bool {
-		return a.Path != "" && slices.ContainsFunc(other.Saves, func(b SaveFacts) bool { return a.Path == b.Path || a.asNamed() == b.asNamed() })
-	})
 }
 
 // isOfOtherNodes reports whether node ids show two clusters, or the single saves of two shards.
@@ -239,42 +180,17 @@ func (p *Provenance) Name() string {
 	return someOf(slices.Compact(lists.Map(p.Saves, func(f SaveFacts) string { return cmp.Or(f.Argument, "a pipe") })))
 }
 
-func (f *SaveFacts) proofFor(other *SaveFacts, path, otherPath *datedPath) Proof {
-	switch a, b := f.save(f.Path), other.save(other.Path); {
-	case a.sharesHistory(b), a.sharesShard(b):
-		return SameID
-	case isSamePath(path, otherPath, a, b):
-		return SamePath
-	}
-	return NoProof
-}
-
-// asNamed returns the path of a save without the folders between the argument and the file.
-func (f *SaveFacts) asNamed() string {
-	if f.Path == f.Argument {
-		return f.Path
-	}
-	return filepath.Join(f.Argument, filepath.Base(f.Path))
-}
-
-func isSamePath(a, b *datedPath, ofA, ofB *Save) bool {
-	_, dated := compareDates(a, b, ofA, ofB)
-	return dated || (a.name != "" && a.name == b.name)
+// sharesID reports whether two saves have a replication id or a node id in common.
+func (f *SaveFacts) sharesID(other *SaveFacts) bool {
+	a, b := f.save(), other.save()
+	return a.sharesHistory(b) || a.sharesShard(b)
 }
 
 // compare orders two saves of one server from old to new. It returns 0 if nothing tells.
-func (f *SaveFacts) compare(other *SaveFacts) (order int) {
-	a, b := f.save(f.Path), other.save(other.Path)
-	if order, proven := compareByFacts(a, b); proven {
-		return order
-	}
-	if byDates, ok := compareDates(datedPathOf(f.Path, f.SavedUnix), datedPathOf(other.Path, other.SavedUnix), a, b); ok {
-		order = byDates
-	} else if a.stamp != "" && b.stamp != "" {
-		order = cmp.Compare(a.stamp, b.stamp)
-	}
-	if order == 0 && f.Position != nil && other.Position != nil {
-		order = slices.Compare(f.Position, other.Position)
+func (f *SaveFacts) compare(other *SaveFacts) int {
+	order, proven := compareByFacts(f.save(), other.save())
+	if !proven && f.Position != nil && other.Position != nil {
+		return slices.Compare(f.Position, other.Position)
 	}
 	return order
 }

@@ -13,7 +13,7 @@ func provenanceOf(t *testing.T, files shelf, args string) *Provenance {
 	root := files.write(t)
 	t.Chdir(root)
 	stdin, _ := os.ReadFile("dump.rdb") // only for the argument -
-	v, err := Take(t.Context(), strings.Fields(strings.ReplaceAll(args, "$PWD", root)), Options{Plain: true, Stdin: strings.NewReader(string(stdin))})
+	v, err := Take(t.Context(), strings.Fields(args), Options{Plain: true, Stdin: strings.NewReader(string(stdin))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,32 +52,24 @@ func TestRelations(t *testing.T) {
 		first, second input
 		want          Relation
 	}{
-		"the same path":              {dump("dump.rdb", -day), dump("dump.rdb", 0), Relation{Proof: SamePath}},
-		"spelled differently":        {dump("dump.rdb", -day), input{dump("dump.rdb", 0).files, "$PWD/./dump.rdb"}, Relation{Proof: SamePath}},
-		"an older save at that path": {dump("dump.rdb", 0), dump("dump.rdb", -day), Relation{Proof: SamePath, Older: true}},
-		"a restart":                  {dump("dump.rdb", -day, "a", 9), dump("dump.rdb", 0, "b", 1), Relation{Proof: SamePath}},
-		"the same base name":         {dump("shop/dump.rdb", -9), dump("blog/dump.rdb", 0), Relation{}},
-		"numbered folders":           {dump("shard0/dump.rdb", -9), dump("shard1/dump.rdb", 0), Relation{}},
-		"the next date":              {dump("20231113/dump.rdb", -day), dump("20231114/dump.rdb", 0), Relation{Proof: SamePath}},
-		"the date before, at once":   {dump("20231114/dump.rdb", 0, "a"), dump("20231113/dump.rdb", 0), Relation{Proof: SamePath, Older: true}},
-		"numbers like dates":         {dump("c-20210117.rdb", -day), dump("c-20220923.rdb", 0), Relation{}},
-		"such numbers and a date":    {dump("c-20210117/20231114.rdb", -9), dump("c-20220923/20231114.rdb", 0), Relation{}},
-		"a replication id":           {dump("mon.rdb", -day, "a", 5), dump("tue.rdb", 0, "a", 9), Relation{Proof: SameID}},
-		"a replica that lags":        {dump("dump.rdb", -9, "a", 9), dump("dump.rdb", 0, "a", 5), Relation{Proof: SameID, Older: true}},
+		"the same path":              {dump("dump.rdb", -day), dump("dump.rdb", 0), Relation{}},
+		"an older save at that path": {dump("dump.rdb", 0), dump("dump.rdb", -day), Relation{Older: true}},
+		"a restart":                  {dump("dump.rdb", -day, "a", 9), dump("dump.rdb", 0, "b", 1), Relation{}},
+		"the next date":              {dump("20231113/dump.rdb", -day), dump("20231114/dump.rdb", 0), Relation{}},
+		"a replication id":           {dump("mon.rdb", -day, "a", 5), dump("tue.rdb", 0, "a", 9), Relation{Same: true}},
+		"a replica that lags":        {dump("dump.rdb", -9, "a", 9), dump("dump.rdb", 0, "a", 5), Relation{Same: true, Older: true}},
 		"two pipes":                  {piped(-9), piped(0), Relation{}},
-		"two pipes with an id":       {piped(-9, "a", 5), piped(0, "a", 9), Relation{Proof: SameID}},
-		"a pipe with the same file":  {dump("dump.rdb", 0), piped(0), Relation{Proof: SameContent}},
-		"a node and its replica":     {node("mon", -day, 0), node("tue", 0, 3), Relation{Proof: SameID}},
-		"two nodes at one path":      {node("data", -9, 0), node("data", 0, 1), Relation{}},
-		"another node, earlier":      {node("data", 0, 0), node("data", -day, 1), Relation{Older: true}},
-		"a longer log":               {log(fewer), log(users), Relation{Proof: SamePath}},
-		"a shorter log":              {log(users), log(fewer), Relation{Proof: SamePath, Older: true}},
-		"a failover":                 {cluster(three, "mon", -day), cluster(failedOver, "tue", 0), Relation{Proof: SameID}},
+		"two pipes with an id":       {piped(-9, "a", 5), piped(0, "a", 9), Relation{Same: true}},
+		"a pipe with the same file":  {dump("dump.rdb", 0), piped(0), Relation{Same: true}},
+		"a node and its replica":     {node("mon", -day, 0), node("tue", 0, 3), Relation{Same: true}},
+		"two nodes at one path":      {node("data", -9, 0), node("data", 0, 1), Relation{Partial: true}},
+		"another node, earlier":      {node("data", 0, 0), node("data", -day, 1), Relation{Older: true, Partial: true}},
+		"a longer log":               {log(fewer), log(users), Relation{}},
+		"a shorter log":              {log(users), log(fewer), Relation{Older: true}},
+		"a failover":                 {cluster(three, "mon", -day), cluster(failedOver, "tue", 0), Relation{Same: true}},
 		"two clusters at one path":   {cluster(three, "b", -9), cluster(testCluster{shards: 3, name: 1}, "b", 0), Relation{}},
-		"a scale-in":                 {shards("b/%d.rdb", -day, 4), shards("b/%d.rdb", 0, 3), Relation{Proof: SamePath}},
-		"another file in a folder":   {input{dump("b/shop.rdb", -9).files, "b"}, input{dump("b/blog.rdb", 0).files, "b"}, Relation{}},
-		"new subfolders":             {shards("b/x%d/dump.rdb", -day, 3), shards("b/y%d/dump.rdb", 0, 3), Relation{Proof: SamePath}},
-		"one of the shards":          {shards("b/%d.rdb", -day, 3), input{nodesAt(0, "b/%d.rdb", users, 3), "b/1.rdb"}, Relation{Proof: SamePath, Partial: true}},
+		"a scale-in":                 {shards("b/%d.rdb", -day, 4), shards("b/%d.rdb", 0, 3), Relation{}},
+		"one of the shards":          {shards("b/%d.rdb", -day, 3), input{nodesAt(0, "b/%d.rdb", users, 3), "b/1.rdb"}, Relation{Partial: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			first := provenanceOf(t, c.first.files, c.first.args)
@@ -85,9 +77,5 @@ func TestRelations(t *testing.T) {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 		})
-	}
-	first, other := node("mon", -day, 0), node("tue", 0, 1)
-	if provenanceOf(t, other.files, other.args).MayFollow(provenanceOf(t, first.files, first.args)) {
-		t.Error("the save of one shard may follow that of another")
 	}
 }

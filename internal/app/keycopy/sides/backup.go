@@ -28,7 +28,9 @@ func (j *Job) inventory(ctx context.Context) (*backupfiles.Inventory, error) {
 	} else if err != nil {
 		return nil, app.Usagef("source: %w", err)
 	}
-	lacksShard := files.Notices.Has(backupfiles.MissingKeys) && !files.IsOneDataFolder() && !slices.Contains(j.Options.Assume, keycopy.AssumePartial)
+	// One node may be copied by itself. But if each has a mirror that deletes, a key that changes its shard is lost.
+	oneNodeSuffices := files.IsOneDataFolder() && !j.Options.Delete
+	lacksShard := files.Notices.Has(backupfiles.MissingKeys) && !oneNodeSuffices && !slices.Contains(j.Options.Assume, keycopy.AssumePartial)
 	advice := func(purpose string, saves []*backupfiles.Save) string {
 		command := files.Command(saves)
 		if command == "" {

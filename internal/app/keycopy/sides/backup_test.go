@@ -5,7 +5,34 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"slotbench/internal/app/keycopy"
 )
+
+func TestDeleteForOneNodeNeedsConsent(t *testing.T) {
+	folder := filepath.Dir(writeDump(t, filepath.Join(t.TempDir(), "dump.rdb"), keyspace{"b": "v"}, 0, "")) // in slot 3300
+	nodes := strings.Repeat("a", 40) + " 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-8191\n" +
+		strings.Repeat("b", 40) + " 127.0.0.1:7001@17001 master - 0 0 2 connected 8192-16383\n"
+	if err := os.WriteFile(filepath.Join(folder, "nodes.conf"), []byte(nodes), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		options keycopy.Options
+		refused bool
+	}{
+		{keycopy.Options{}, false},
+		{keycopy.Options{Delete: true}, true},
+		{keycopy.Options{Delete: true, Assume: []string{keycopy.AssumePartial}}, false},
+	} {
+		files, err := (&Job{Source: Source{paths: []string{folder}}, Options: c.options}).inventory(t.Context())
+		if err == nil {
+			files.Close()
+		}
+		if (err != nil) != c.refused {
+			t.Errorf("%+v: %v, want a refusal: %t", c.options, err, c.refused)
+		}
+	}
+}
 
 func TestNamingEachFileIsAWayPastARefusal(t *testing.T) {
 	folder := t.TempDir()

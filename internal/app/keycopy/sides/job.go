@@ -57,6 +57,7 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 	}
 	defer func() { _ = closeSource() }() // all data have been copied by then, so an error does not matter
 	options := j.Options
+	options.CommandLine = keycopy.CommandLine{Words: j.CommandLine, LacksPassword: strings.Contains(j.Source.URL+j.Target, "@")}
 	if j.Source.snapshot == nil {
 		options.DefaultLog = fmt.Sprintf("copy-%s-%s.jsonl", firstNodeName(source.Names()), firstNodeName(keycopy.Running(target).Names()))
 	}

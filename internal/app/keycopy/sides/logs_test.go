@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -80,100 +81,209 @@ func TestWarningsAreShownOnce(t *testing.T) {
 	}
 }
 
-func TestTypeSaysThatItDeletesNothing(t *testing.T) {
-	target := emptyTarget(t)
-	o := keycopy.Options{Kinds: []rdb.Kind{rdb.String}}
-	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3), 0, ""), o)
-	wantWarning(t, target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 2), 1, ""), o), "with --type")
-	target.want(t, numbered("k", 3))
-}
-
-// TestLeavingASharedLog follows the advice to give a server its own log.
-func TestLeavingASharedLog(t *testing.T) {
-	target := emptyTarget(t)
-	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3), 0, ""), keycopy.Options{})
-	r, _ := target.copyFrom(t, "dump.rdb", keycopy.Options{Log: "own.jsonl"})
-	wantWarning(t, r, "pass --on-conflict replace once")
-	target.mustCopy(t, "dump.rdb", keycopy.Options{Log: "own.jsonl", OnConflict: keycopy.Replace})
-	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 2), 1, ""), keycopy.Options{Log: "own.jsonl"})
-	target.want(t, numbered("k", 2))
-}
-
-// TestTheLogInAConflictWorks follows the advice after a first attempt has already written a key.
-func TestTheLogInAConflictWorks(t *testing.T) {
-	target := emptyTarget(t)
-	target.mustCopy(t, writeDump(t, "mon/dump.rdb", numbered("k", 5), 0, ""), keycopy.Options{})
-	later := numbered("k", 4, "k0", "changed", "k1", "changed", "new", "v")
-	r, err := target.copyFrom(t, writeDump(t, "tue/dump.rdb", later, 1, ""), keycopy.Options{})
-	advice := regexp.MustCompile(`pass --log (\S+)`).FindStringSubmatch(strings.Join(r.Warnings, " "))
-	if err == nil || !strings.Contains(err.Error(), "--log") || advice == nil {
-		t.Fatalf("%v with the warnings %q, want a conflict that names a log", err, r.Warnings)
+// commandIn returns the flags of the command that an error gives for a purpose.
+func commandIn(t *testing.T, err error, purpose string) []string {
+	t.Helper()
+	found := regexp.MustCompile("To " + purpose + "[^`]*, run `loadgen copy ([^`]*)`").FindStringSubmatch(fmt.Sprint(err))
+	if found == nil {
+		t.Fatalf("the error is %v, want a command to %s", err, purpose)
 	}
-	wantWarning(t, r, "from now on")
-	target.want(t, numbered("k", 5, "new", "v"))
-	target.mustCopy(t, "tue/dump.rdb", keycopy.Options{Log: advice[1]})
-	target.want(t, later)
+	return strings.Fields(found[1])
 }
 
-// TestBackAndForth replaces the keys of a save by those of an older one, and copies the later one again.
+func TestNothingIsDeletedUnasked(t *testing.T) {
+	target, source := emptyTarget(t), startServer(t)
+	target.Text("SET", "own", "v")
+	source.hold(numbered("k", 5))
+	target.mustCopy(t, source.url, keycopy.Options{})
+	source.hold(numbered("k", 3, "k0", "changed"))
+
+	wantWarning(t, target.mustCopy(t, source.url, keycopy.Options{DryRun: true}), "no longer has (2)")
+	_, err := target.copyFrom(t, source.url, keycopy.Options{})
+	if flags := commandIn(t, err, "delete them"); !slices.Equal(flags, []string{"--delete"}) {
+		t.Errorf("the command has the flags %q", flags)
+	}
+	if _, err := target.copyFrom(t, source.url, keycopy.Options{OnConflict: keycopy.Replace, Assume: []string{keycopy.AssumeDeleted}}); err == nil {
+		t.Error("other flags than --delete end the error")
+	}
+	wantWarning(t, target.mustCopy(t, source.url, skip), "stay on the target (2)")
+	target.want(t, numbered("k", 5, "k0", "changed", "own", "v"))
+	target.mustCopy(t, source.url, keycopy.Options{Delete: true})
+	target.want(t, numbered("k", 3, "k0", "changed", "own", "v"))
+}
+
+// TestOnlyFactsContinueALog copies two sources that share most of their keys. The second has another balance.
+func TestOnlyFactsContinueALog(t *testing.T) {
+	target, server := startServer(t), startServer(t)
+	id := strings.Repeat("a", 40)
+	file := func(format, id string) func(*testing.T, keyspace, int) string {
+		return func(t *testing.T, keys keyspace, day int) string {
+			return writeDump(t, firstDay.AddDate(0, 0, day).Format(format), keys, day, id)
+		}
+	}
+	for name, c := range map[string]struct {
+		source    func(t *testing.T, keys keyspace, day int) string
+		continues bool
+	}{
+		"the same path": {source: file("dump.rdb", "")},
+		"dated folders": {source: file("2006-01-02/dump.rdb", "")},
+		"a pipe": {source: func(t *testing.T, keys keyspace, day int) string {
+			return piped(t, writeDump(t, "dump.rdb", keys, day, ""))
+		}},
+		"the same address": {source: func(t *testing.T, keys keyspace, _ int) string {
+			server.restart(t)
+			server.hold(keys)
+			return server.url
+		}},
+		"a replication id": {source: file("Monday.rdb", id), continues: true},
+		"the same process": {continues: true, source: func(_ *testing.T, keys keyspace, _ int) string {
+			server.hold(keys)
+			return server.url
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			target.hold(nil)
+			first, second := numbered("k", 9, "balance", "1"), numbered("k", 9, "balance", "2", "new", "v")
+			log := target.mustCopy(t, c.source(t, first, 0), keycopy.Options{}).Log
+			before := logSizes(t)
+			_, err := target.copyFrom(t, c.source(t, second, 1), keycopy.Options{})
+			if c.continues {
+				target.want(t, second)
+				return
+			}
+			target.want(t, first)
+			if flags := commandIn(t, err, "continue that copy"); !slices.Equal(flags, []string{"--log", log}) || !maps.Equal(before, logSizes(t)) {
+				t.Errorf("the command has the flags %q, and the logs went from %v to %v", flags, before, logSizes(t))
+			}
+			target.mustCopy(t, c.source(t, second, 1), keycopy.Options{Log: log})
+			target.want(t, second)
+		})
+	}
+}
+
+func TestTheSameFileContinuesItsLog(t *testing.T) {
+	target := emptyTarget(t)
+	first := target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3), 0, ""), keycopy.Options{})
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("other", 3), 1, ""), keycopy.Options{})
+	if again := target.mustCopy(t, piped(t, writeDump(t, "moved", numbered("k", 3), 0, "")), keycopy.Options{}); again.Log != first.Log {
+		t.Errorf("the log is %s, want %s", again.Log, first.Log)
+	}
+}
+
+func TestEqualKeysStayTheTargetsOwn(t *testing.T) {
+	target := emptyTarget(t)
+	target.Text("SET", "shared", "v")
+	if r := target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 2, "shared", "v"), 0, ""), mirror); r.Keys != 2 || r.Unchanged != 1 {
+		t.Errorf("%+v, want two keys copied and one unchanged", r.Summary)
+	}
+	_, err := target.copyFrom(t, writeDump(t, "dump.rdb", numbered("k", 2, "shared", "changed"), 1, ""), mirror)
+	commandIn(t, err, "take the source's")
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 1), 2, ""), mirror)
+	target.want(t, numbered("k", 1, "shared", "v"))
+
+	target.Value("EXPIRE", "shared", "3600")
+	_, err = target.copyFrom(t, writeDump(t, "dump.rdb", numbered("k", 1, "shared", "v"), 3, ""), mirror)
+	commandIn(t, err, "take the source's")
+}
+
+func TestReplaceTakesOverOnlyKeysThatDiffer(t *testing.T) {
+	target := emptyTarget(t)
+	target.Text("MSET", "equal", "v", "different", "own")
+	replacing := mirror
+	replacing.OnConflict = keycopy.Replace
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 2, "equal", "v", "different", "v"), 0, ""), replacing)
+	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 2), 1, ""), replacing)
+	target.want(t, numbered("k", 2, "equal", "v"))
+}
+
+func TestDeleteNeedsALogForABackup(t *testing.T) {
+	target := emptyTarget(t)
+	log := target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3), 0, ""), keycopy.Options{}).Log
+	_, err := target.copyFrom(t, "dump.rdb", keycopy.Options{Delete: true})
+	if flags := commandIn(t, err, "use the log"); !slices.Equal(flags, []string{"--log", log}) {
+		t.Errorf("the command has the flags %q", flags)
+	}
+}
+
+func TestOtherFiltersGetAnotherLog(t *testing.T) {
+	target, source := emptyTarget(t), startServer(t)
+	source.hold(numbered("k", 3, "tenant", "v"))
+	log := target.mustCopy(t, source.url, keycopy.Options{Names: glob.Selection{Match: []string{"tenant"}}}).Log
+	source.Value("DEL", "tenant")
+	_, err := target.copyFrom(t, source.url, keycopy.Options{Log: log, Delete: true})
+	commandIn(t, err, "begin another log")
+	target.mustCopy(t, source.url, keycopy.Options{Delete: true})
+	target.want(t, numbered("k", 3, "tenant", "v"))
+}
+
+func TestMirrorOfOneType(t *testing.T) {
+	target := emptyTarget(t)
+	o := mirror
+	o.Kinds = []rdb.Kind{rdb.String}
+	for day := range 2 {
+		target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3-day), day, ""), o)
+		target.want(t, numbered("k", 3-day))
+	}
+}
+
+// TestBackAndForth replaces the keys of a save by those of another, which has its own log, and copies the first again.
 func TestBackAndForth(t *testing.T) {
 	target := emptyTarget(t)
-	monday := writeDump(t, "20231101/dump.rdb", numbered("k", 2, "counter", "1"), 0, "")
-	tuesday := writeDump(t, "20231102/dump.rdb", numbered("k", 3, "counter", "2"), 1, "")
+	monday := writeDump(t, "mon.rdb", numbered("k", 2, "counter", "1"), 0, "")
+	tuesday := writeDump(t, "tue.rdb", numbered("k", 3, "counter", "2"), 1, "")
 	target.mustCopy(t, tuesday, keycopy.Options{})
-	target.mustCopy(t, monday, keycopy.Options{OnConflict: keycopy.Replace})
-	target.want(t, numbered("k", 3, "counter", "1"))
-	target.mustCopy(t, tuesday, keycopy.Options{})
+	target.mustCopy(t, monday, replace)
+	_, err := target.copyFrom(t, tuesday, keycopy.Options{})
+	commandIn(t, err, "take the source's")
+	target.mustCopy(t, tuesday, replace)
 	target.want(t, numbered("k", 3, "counter", "2"))
 }
 
-// TestTwoServersAtOnePath fetches the dumps of two servers, which share one name, to the same path again and again.
-func TestTwoServersAtOnePath(t *testing.T) {
+// TestKeysOfOldLogs continues logs of schemas 1 and 2 with a backup that has only the key k.
+func TestKeysOfOldLogs(t *testing.T) {
 	target := emptyTarget(t)
-	shop, blog := numbered("shop:", 12, "version", "v"), numbered("blog:", 15, "version", "v")
-	both := maps.Clone(shop)
-	maps.Copy(both, blog)
-	target.mustCopy(t, writeDump(t, "dump.rdb", shop, 0, ""), keycopy.Options{})
-	for day, keys := range []keyspace{blog, shop, blog} {
-		if _, err := target.copyFrom(t, writeDump(t, "dump.rdb", keys, 1+day, ""), keycopy.Options{}); err == nil {
-			t.Errorf("copy %d has no error", 2+day)
-		}
-		target.want(t, both)
+	const (
+		unfiltered = `{"event":"begin","schema":1,"target":["TARGET"]}`
+		all        = `{"event":"begin","schema":2,"target":["TARGET"],"named":true,"guessed":true}`
+		some       = `{"event":"begin","schema":2,"target":["TARGET"],"filters":"match [\"a*\"]"}`
+		write      = `{"event":"write","batch":1,"keys":[{"key":"a","sum":"1"}]}`
+		lacked     = `{"event":"lacked","keys":[{"key":"a"}]}`
+		found      = `{"event":"found","keys":[{"key":"a"}]}`
+	)
+	writeDump(t, "dump.rdb", numbered("k", 1), 0, "")
+	for name, c := range map[string]struct {
+		lines   []string
+		kinds   []rdb.Kind
+		deletes bool
+	}{
+		"the same filters":            {lines: []string{all, write, some}, deletes: true},
+		"other filters":               {lines: []string{some, write, all}},
+		"found with these filters":    {lines: []string{some, write, all, found}, deletes: true},
+		"rewritten with others":       {lines: []string{all, write, some, write}},
+		"lacked":                      {lines: []string{all, write, lacked, all}},
+		"lacked, and written again":   {lines: []string{all, write, lacked, all, write}, deletes: true},
+		"schema 1":                    {lines: []string{unfiltered, write}, deletes: true},
+		"schema 1, and other filters": {lines: []string{unfiltered, write, some, all}},
+		"schema 1, and a type":        {lines: []string{unfiltered, write}, kinds: []rdb.Kind{rdb.String}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			target.hold(keyspace{"a": "v"})
+			text := strings.ReplaceAll(strings.Join(c.lines, "\n")+"\n", "TARGET", strings.TrimPrefix(target.url, "redis://"))
+			if err := os.WriteFile(mirror.Log, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			o := mirror
+			o.Kinds = c.kinds
+			o.Assume = []string{keycopy.AssumeUnchanged}
+			want := numbered("k", 1, "a", "v")
+			if c.deletes {
+				delete(want, "a")
+			}
+			for range 2 {
+				target.mustCopy(t, "dump.rdb", o)
+				target.want(t, want)
+			}
+		})
 	}
-}
-
-// TestForeignBackupAfterAnInterruption ends the first copy of the second server before it looks for deleted keys.
-func TestForeignBackupAfterAnInterruption(t *testing.T) {
-	target := emptyTarget(t)
-	target.Text("SET", "theirs", "v")
-	target.mustCopy(t, writeDump(t, "dump.rdb", numbered("shop:", 3), 0, ""), keycopy.Options{})
-	writeDump(t, "dump.rdb", numbered("blog:", 3, "theirs", "v"), 1, "")
-	for _, rule := range []keycopy.Conflict{keycopy.Fail, keycopy.Skip} {
-		if _, err := target.copyFrom(t, "dump.rdb", keycopy.Options{OnConflict: rule}); err == nil || len(target.keys()) != 7 {
-			t.Errorf("%s: the target has %v after the error %v", rule, target.keys(), err)
-		}
-	}
-}
-
-// TestLogOfSchemaOne continues a log that knows neither paths nor filters.
-func TestLogOfSchemaOne(t *testing.T) {
-	target := emptyTarget(t)
-	log := target.mustCopy(t, writeDump(t, "mon/dump.rdb", numbered("a", 3, "b", "v"), 0, ""), keycopy.Options{}).Log
-	text, err := os.ReadFile(log)
-	if err == nil {
-		text = regexp.MustCompile(`"schema":2(.*),"backup":.*`).ReplaceAll(text, []byte(`"schema":1$1}`))
-		err = os.WriteFile(log, text, 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	writeDump(t, "tue/dump.rdb", numbered("a", 2), 1, "")
-	for _, dry := range []bool{true, false} {
-		r := target.mustCopy(t, "tue/dump.rdb", keycopy.Options{Names: glob.Selection{Match: []string{"a*"}}, DryRun: dry})
-		wantWarning(t, r, "is from an earlier release")
-	}
-	target.want(t, numbered("a", 2, "b", "v"))
-	target.mustCopy(t, "tue/dump.rdb", keycopy.Options{})
-	target.mustCopy(t, writeDump(t, "wed/dump.rdb", numbered("a", 1), 2, ""), keycopy.Options{OnConflict: keycopy.Skip})
-	target.want(t, numbered("a", 2, "b", "v"))
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"slices"
 	"time"
 
@@ -83,9 +84,24 @@ func (r *Report) answer() []human.Line {
 	if w := r.Switched; w != nil {
 		lines = append(lines,
 			human.Line{Text: "CLIENTS MAY SWITCH to the target: it has everything that the source has acknowledged.", Tone: human.Good},
-			human.Remark(fmt.Sprintf("From pausing the source to this all-clear took %s. The source holds writes until %s. "+
-				"What it acknowledges after that is not copied: by then, have every client use the target, or stop the source.",
-				human.Seconds(w.Held.Seconds()), w.Until.Format(time.TimeOnly))))
+			human.Remark(fmt.Sprintf("From pausing the source to this all-clear took %s.", human.Seconds(w.Held.Seconds()))))
+		lines = append(lines, pauseLines(w)...)
+	}
+	return lines
+}
+
+// pauseLines says how the pause of the source ends.
+func pauseLines(w *keycopy.Switched) []human.Line {
+	if len(w.StaysPaused) == 0 {
+		return []human.Line{human.Remark(fmt.Sprintf("The source has keys that were not copied, so it holds writes only until %s. "+
+			"What it acknowledges after that is not copied: by then, have every client of the copied keys use the target.", w.Until.Format(time.TimeOnly)))}
+	}
+	lines := []human.Line{human.Remark("The source STAYS PAUSED: it serves reads, and holds writes until it is restarted or fails over. " +
+		"If Sentinels watch it, stop them, since they take the pause for a failure. " +
+		"To go back to the source, which then executes the held writes, run these commands with your options for a password or TLS:")}
+	for _, addr := range w.StaysPaused {
+		host, port, _ := net.SplitHostPort(addr) // the copy has connected to it
+		lines = append(lines, human.Remark(fmt.Sprintf("`redis-cli -h %s -p %s CLIENT UNPAUSE`", host, port)))
 	}
 	return lines
 }
@@ -113,7 +129,7 @@ func (r *Report) counts() *human.Table {
 		meaning      string
 	}{
 		{"replaced", "replaced_keys", &r.Replaced, "of the copied keys existed on the target"},
-		{"unchanged", "unchanged_keys", &r.Unchanged, "were copied before"},
+		{"unchanged", "unchanged_keys", &r.Unchanged, "had the same value on the target already"},
 		{deleted, "deleted_keys", &r.Deleted, "were copied before, and the source no longer has them"},
 		{"rewritten", "rewritten_keys", &r.Rewritten, "the target had lost them, or may have"},
 		{"skipped", "skipped_keys", &r.Kept, "not copied: the target has them already"},

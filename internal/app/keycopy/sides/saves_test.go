@@ -1,6 +1,7 @@
 package sides
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -8,11 +9,13 @@ import (
 	"testing"
 
 	"slotbench/internal/app/keycopy"
+	"slotbench/internal/testkit"
 )
 
 var (
-	skip          = keycopy.Options{OnConflict: keycopy.Skip}
-	assumeDeleted = keycopy.Options{Assume: []string{keycopy.AssumeDeleted}}
+	skip    = keycopy.Options{OnConflict: keycopy.Skip}
+	replace = keycopy.Options{OnConflict: keycopy.Replace}
+	mirror  = keycopy.Options{Log: "mirror.jsonl", Delete: true}
 )
 
 // logSizes returns the length of each log in the current folder.
@@ -44,60 +47,89 @@ func piped(t *testing.T, path string) string {
 	return "-"
 }
 
-func TestRestoringFromTwoBackups(t *testing.T) {
-	target := emptyTarget(t)
-	target.mustCopy(t, writeDump(t, "dump-2023-11-01.rdb", numbered("k", 6), 0, ""), skip)
-	tuesday := writeDump(t, "dump-2023-11-02.rdb", numbered("k", 4, "k0", "changed"), 1, "")
-	var r *Report
-	for range 2 { // as after an interruption
-		r = target.mustCopy(t, tuesday, skip)
-		wantWarning(t, r, "stay on the target (2)")
-		wantWarning(t, r, "pass --log "+r.Log)
-		target.want(t, numbered("k", 6, "k0", "changed"))
+// TestNightlyMirror replaces most keys each night, and changes the others.
+func TestNightlyMirror(t *testing.T) {
+	testkit.Long(t)
+	target := startServer(t)
+	for name, source := range map[string]func(t *testing.T, s *testServer, night int) string{
+		"a pipe": func(t *testing.T, s *testServer, _ int) string { return piped(t, s.save()) },
+		"dated folders": func(t *testing.T, s *testServer, night int) string {
+			folder := firstDay.AddDate(0, 0, night).Format("backups/2006-01-02")
+			if err := os.CopyFS(folder, os.DirFS(filepath.Dir(s.save()))); err != nil {
+				t.Fatal(err)
+			}
+			return filepath.Join(folder, "dump.rdb")
+		},
+		"the saves of a restarted server": func(t *testing.T, s *testServer, _ int) string {
+			s.save()
+			s.restart(t)
+			return s.save()
+		},
+		"a restarted server that has had a replica": func(t *testing.T, s *testServer, night int) string {
+			if night == 0 {
+				host, port, _ := strings.Cut(strings.TrimPrefix(s.url, "redis://"), ":")
+				startServer(t).Text("REPLICAOF", host, port)
+				testkit.Until(t, "the replica is online", func() bool { return strings.Contains(s.Text("INFO", "replication"), "state=online") })
+				s.Text("SET", "counter", "counts in the offset")
+			}
+			s.save()
+			s.restart(t)
+			return s.url
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			target.hold(nil)
+			server := startServer(t)
+			for night := range 5 {
+				keys := numbered(fmt.Sprintf("night%d:", night), 30, "counter", fmt.Sprint(night), "constant", "v")
+				server.hold(keys)
+				target.mustCopy(t, source(t, server, night), mirror)
+				target.want(t, server.keys())
+			}
+		})
 	}
-	target.mustCopy(t, tuesday, keycopy.Options{OnConflict: keycopy.Skip, Log: r.Log})
-	target.want(t, numbered("k", 4, "k0", "changed"))
-	target.mustCopy(t, writeDump(t, tuesday, numbered("k", 3), 2, ""), skip)
-	target.want(t, numbered("k", 3))
 }
 
-// TestRestoredKeysOutlastALaterSave deletes k3, which both paths had, and the key that only Tuesday's had.
-func TestRestoredKeysOutlastALaterSave(t *testing.T) {
-	target := emptyTarget(t)
-	target.mustCopy(t, writeDump(t, "2023-11-01/dump.rdb", numbered("k", 4, "monday", "v"), 0, ""), skip)
-	target.mustCopy(t, writeDump(t, "2023-11-02/dump.rdb", numbered("k", 4, "tuesday", "v"), 1, ""), skip)
-	for day := 2; day < 4; day++ {
-		r := target.mustCopy(t, writeDump(t, "2023-11-02/dump.rdb", numbered("k", 3), day, ""), skip)
-		wantWarning(t, r, "stay on the target (1)")
-		target.want(t, numbered("k", 3, "monday", "v"))
+func TestRestoringFromTwoBackups(t *testing.T) {
+	for _, id := range []string{"", strings.Repeat("a", 40)} {
+		target := emptyTarget(t)
+		target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 20), 0, id), skip)
+		target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 1, "tuesday", "v"), 1, id), skip)
+		target.want(t, numbered("k", 20, "tuesday", "v"))
 	}
 }
 
 // TestStaleSaveInARotation copies Monday's file again a week later, since its backup job has failed.
 func TestStaleSaveInARotation(t *testing.T) {
-	for _, log := range []string{"", "nightly.jsonl"} {
-		target := emptyTarget(t)
-		nightly := keycopy.Options{Log: log}
-		if log == "" {
-			nightly = assumeDeleted
+	target := emptyTarget(t)
+	monday := writeDump(t, "mon/dump.rdb", numbered("k", 6, "counter", "1", "old", "v"), 0, "")
+	target.mustCopy(t, monday, mirror)
+	target.mustCopy(t, writeDump(t, "sun/dump.rdb", numbered("k", 7, "counter", "2"), 6, ""), mirror)
+	wantWarning(t, target.mustCopy(t, monday, keycopy.Options{Log: mirror.Log, DryRun: true}), "nothing was copied")
+	before := logSizes(t)
+	for _, o := range []keycopy.Options{mirror, {Log: mirror.Log}} {
+		if _, err := target.copyFrom(t, monday, o); !refusesOlder(err) || !maps.Equal(before, logSizes(t)) {
+			t.Errorf("the error is %v, and the logs went from %v to %v", err, before, logSizes(t))
 		}
-		monday := writeDump(t, "mon/dump.rdb", numbered("k", 6, "counter", "1", "old", "v"), 0, "")
-		target.mustCopy(t, monday, nightly)
-		target.mustCopy(t, writeDump(t, "sun/dump.rdb", numbered("k", 7, "counter", "2"), 6, ""), nightly)
-		wantWarning(t, target.mustCopy(t, monday, keycopy.Options{Log: log, DryRun: true}), "nothing was copied")
-		before := logSizes(t)
-		if _, err := target.copyFrom(t, monday, nightly); !refusesOlder(err) || !maps.Equal(before, logSizes(t)) {
-			t.Errorf("log %q: the error is %v, and the logs went from %v to %v", log, err, before, logSizes(t))
-		}
-		target.want(t, numbered("k", 7, "counter", "2"))
-		for range 2 {
-			target.mustCopy(t, monday, keycopy.Options{Log: log, OnConflict: keycopy.Skip, Verify: true})
-			target.want(t, numbered("k", 7, "counter", "2", "old", "v"))
-		}
-		target.Text("DEL", "old")
-		target.mustCopy(t, writeDump(t, monday, numbered("k", 6, "counter", "3"), 14, ""), nightly)
-		target.want(t, numbered("k", 6, "counter", "3"))
 	}
+	target.want(t, numbered("k", 7, "counter", "2"))
+	for range 2 {
+		target.mustCopy(t, monday, keycopy.Options{Log: mirror.Log, Delete: true, OnConflict: keycopy.Skip, Verify: true})
+		target.want(t, numbered("k", 7, "counter", "2", "old", "v"))
+	}
+	target.mustCopy(t, writeDump(t, monday, numbered("k", 6, "counter", "3"), 14, ""), mirror)
+	target.want(t, numbered("k", 6, "counter", "3"))
+}
+
+func TestSaveThatIsOlderThanALiveCopy(t *testing.T) {
+	target, source := emptyTarget(t), startServer(t)
+	source.hold(numbered("k", 3, "counter", "2"))
+	target.mustCopy(t, source.url, mirror)
+	if _, err := target.copyFrom(t, writeDump(t, "dump.rdb", numbered("k", 2, "counter", "1"), 0, ""), mirror); !refusesOlder(err) {
+		t.Errorf("the error is %v", err)
+	}
+	target.want(t, source.keys())
 }
 
 func refusesOlder(err error) bool {
@@ -108,7 +140,9 @@ func TestRollingBackOnPurpose(t *testing.T) {
 	target := emptyTarget(t)
 	copyDay := func(day int, rule keycopy.Conflict) {
 		t.Helper()
-		target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3+day), day, ""), keycopy.Options{Log: "log", OnConflict: rule})
+		o := mirror
+		o.OnConflict = rule
+		target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3+day), day, ""), o)
 		target.want(t, numbered("k", 3+day))
 	}
 	copyDay(2, keycopy.Fail)
@@ -118,78 +152,18 @@ func TestRollingBackOnPurpose(t *testing.T) {
 	copyDay(0, keycopy.Fail)
 }
 
-func TestKeysIdentifyALaterSave(t *testing.T) {
-	target := startServer(t)
-	for name, c := range map[string]struct {
-		path      string
-		pipe      bool
-		day, same int
-		updates   bool
-	}{
-		"a weekday":         {path: "tue/dump.rdb", day: 1, same: 4, updates: true},
-		"a pipe":            {path: "tue/dump.rdb", pipe: true, day: 1, same: 4, updates: true},
-		"only half":         {path: "tue/dump.rdb", pipe: true, day: 1, same: 3},
-		"the same time":     {path: "tue/dump.rdb", same: 4},
-		"another file name": {path: "tue/clone.rdb", day: 1, same: 4},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Chdir(t.TempDir())
-			target.hold(nil)
-			argument := func(path string) string {
-				if c.pipe {
-					return piped(t, path)
-				}
-				return path
-			}
-			want, later := numbered("k", 6), numbered("k", c.same, "k5", "changed")
-			target.mustCopy(t, argument(writeDump(t, "mon/dump.rdb", want, 0, "")), keycopy.Options{})
-			if _, err := target.copyFrom(t, argument(writeDump(t, c.path, later, c.day, "")), keycopy.Options{}); (err == nil) != c.updates {
-				t.Errorf("the error is %v", err)
-			}
-			if c.updates {
-				maps.Copy(want, later)
-			}
-			target.want(t, want)
-		})
+// TestMirrorOfFewerFiles leaves out one of two shards, and repeats that.
+func TestMirrorOfFewerFiles(t *testing.T) {
+	target := emptyTarget(t)
+	a, b := writeDump(t, "a.rdb", keyspace{"a": "v"}, 0, ""), writeDump(t, "b.rdb", keyspace{"b": "v"}, 0, "")
+	o := mirror
+	o.Assume = []string{keycopy.AssumePartial}
+	if _, err := target.run(t, Source{paths: []string{a, b}}, o); err != nil {
+		t.Fatal(err)
 	}
-}
-
-// TestPipeAfterARestore has two logs whose keys the save has. With skip, a pipe only adds.
-func TestPipeAfterARestore(t *testing.T) {
-	target := emptyTarget(t)
-	night := func(day int, keys keyspace) { target.mustCopy(t, piped(t, writeDump(t, "file", keys, day, "")), skip) }
-	night(1, numbered("k", 6))
-	night(0, numbered("k", 6, "lost", "v"))
-	night(2, numbered("k", 5, "lost", "v", "k0", "changed"))
-	target.want(t, numbered("k", 6, "lost", "v"))
-}
-
-func TestManyServersThroughPipes(t *testing.T) {
-	target := emptyTarget(t)
-	for day := range 2 {
-		want := keyspace{}
-		for _, server := range []string{"a", "b", "c", "d", "e"} {
-			keys := numbered(server, 4-day)
-			maps.Copy(want, keys)
-			target.mustCopy(t, piped(t, writeDump(t, server, keys, day, "")), assumeDeleted)
-		}
-		target.want(t, want)
-	}
-}
-
-// TestWarningOfSharedKeys has two servers with the same seed data.
-func TestWarningOfSharedKeys(t *testing.T) {
-	target := emptyTarget(t)
-	first := numbered("seed", 3, "eu", "v")
-	target.mustCopy(t, writeDump(t, "eu/dump.rdb", first, 0, ""), keycopy.Options{})
-	var whenTold keyspace
-	r := target.mustCopy(t, writeDump(t, "us/dump.rdb", numbered("seed", 3, "us", "v"), 1, ""), keycopy.Options{Tell: func(text string) {
-		if strings.Contains(text, "3 of the 4 logged keys") {
-			whenTold = target.keys()
-		}
-	}})
-	wantWarning(t, r, "--log with a new name")
-	if !maps.Equal(whenTold, first) {
-		t.Errorf("at the warning the target has %v, want %v", whenTold, first)
+	for range 2 {
+		_, err := target.copyFrom(t, a, mirror)
+		commandIn(t, err, "delete them this once")
+		target.want(t, keyspace{"a": "v", "b": "v"})
 	}
 }

@@ -16,6 +16,8 @@ import (
 	"slotbench/internal/app/keycopy"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/peer"
+	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 )
@@ -53,12 +55,39 @@ func writeDump(t *testing.T, path string, keys keyspace, day int, id string) str
 // testServer is a real server.
 type testServer struct {
 	*peer.Conn
-	url string
+	url    string
+	folder string
+	owner  *testing.T
 }
 
 func startServer(t *testing.T) *testServer {
-	addr := peer.Start(t)
-	return &testServer{peer.Dial(t, addr), "redis://" + addr}
+	folder := t.TempDir()
+	addr := peer.Start(t, "--dir", folder, "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0")
+	return &testServer{peer.Dial(t, addr), "redis://" + addr, folder, t}
+}
+
+// save returns the path of a new RDB file of the server. The server refuses SAVE while it sends its data to a replica.
+func (s *testServer) save() string {
+	s.Await("+OK", "SAVE")
+	return filepath.Join(s.folder, "dump.rdb")
+}
+
+// restart restarts the server with what it has saved. The new connection ends with the test that has started the server.
+func (s *testServer) restart(t *testing.T) {
+	t.Helper()
+	addr := strings.TrimPrefix(s.url, "redis://")
+	before := serverinfo.Parse(s.Text("INFO", "server"))["run_id"]
+	s.Send([]string{"DEBUG", "CRASH-AND-RECOVER"})
+	testkit.Until(t, "the server is back", func() bool {
+		c, err := resp.Dial(addr)
+		if err != nil {
+			return false
+		}
+		defer c.Close()
+		info := c.Send([]string{"INFO"})
+		return c.Err == nil && strings.Contains(info[0].Text, "\nloading:0") && !strings.Contains(info[0].Text, before)
+	})
+	s.Conn = peer.Dial(s.owner, addr)
 }
 
 func (s *testServer) keys() keyspace {
@@ -87,12 +116,8 @@ func (s *testServer) copyFrom(t *testing.T, source string, o keycopy.Options) (*
 }
 
 func (s *testServer) run(t *testing.T, from Source, o keycopy.Options) (*Report, error) {
-	t.Helper()
-	r, err := (&Job{Source: from, Target: s.url, Options: o, Watch: func() func() { return func() {} }}).Run(t.Context())
-	if r == nil && !refusesOlder(err) {
-		t.Fatal(err)
-	}
-	return r, err
+	job := &Job{Source: from, Target: s.url, Options: o, CommandLine: []string{"loadgen", "copy"}, Watch: func() func() { return func() {} }}
+	return job.Run(t.Context())
 }
 
 // A drawnFilter is a filter of the command, and what it means.
@@ -117,21 +142,17 @@ func drawnFilters() []drawnFilter {
 
 // drawnSource is a server, with its data on each day so far.
 type drawnSource struct {
-	days   []keyspace
-	open   func(day int) string // returns the argument for the data of a day
-	live   bool                 // it has only today's data
-	log    string               // is typed
-	stable int                  // the number of further keys, which never change
+	days []keyspace
+	open func(day int) string // returns the argument for the data of a day
+	live bool                 // it has only today's data
+	log  string               // is typed, followed by the number of the filter; "": an id leads to the log
 
-	path      string // of its last copy
-	moved     bool   // that save has come from another path than the one before
-	copiedDay int    // of the save that its log stands for
-	wentBack  bool   // an older or unrecognised save has got a log of its own
+	copiedDay map[int]int // of the save that the log of each filter stands for
 }
 
 // evolve adds a day. No value is that of another source.
 func (s *drawnSource) evolve(random *rand.Rand, name int) {
-	keys := numbered(fmt.Sprintf("a:%d:stable", name), s.stable)
+	keys := keyspace{}
 	if len(s.days) > 0 {
 		keys = maps.Clone(s.days[len(s.days)-1])
 	}
@@ -150,12 +171,10 @@ func (s *drawnSource) evolve(random *rand.Rand, name int) {
 	s.days = append(s.days, keys)
 }
 
-// writing is what the model knows of a value on the target that a copy has written.
+// writing stands for a log.
 type writing struct {
-	source  *drawnSource
-	day     int
-	filters map[int]bool
-	paths   map[string]bool // that had the value; true if the log must know that
+	source *drawnSource
+	filter int
 }
 
 // TestSequencesOfCopies draws copies from several sources into one target, and judges each by a
@@ -167,7 +186,7 @@ func TestSequencesOfCopies(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			target.hold(nil)
-			m := &model{t: t, random: rand.New(rand.NewPCG(seed, 117)), target: target, written: map[string]*writing{}}
+			m := &model{t: t, random: rand.New(rand.NewPCG(seed, 117)), target: target, written: map[string]writing{}, logged: map[writing]keyspace{}}
 			m.drawSources(live)
 			for n := 0; n < 25 && !t.Failed(); n++ {
 				m.step()
@@ -181,37 +200,28 @@ type model struct {
 	random  *rand.Rand
 	target  *testServer
 	sources []*drawnSource
-	written map[string]*writing // any other key is the target's own
+	written map[string]writing // the log that has written each key last
+	// logged holds the last value that each log has written to a key. If another
+	// one has written the same value, both may take the key for theirs.
+	logged map[writing]keyspace
 }
 
-// drawSources chooses three of the ways in which a source can be known again. The files share their base names.
+// drawSources adds a source for each way in which one can be known again. The files share their paths.
 func (m *model) drawSources(live *testServer) {
-	for name, way := range m.random.Perm(7)[:3] {
-		s := &drawnSource{live: way == 0}
-		switch way {
-		case 5: // only its keys identify it
-			s.stable = 60
-		case 6:
-			s.log = "copy-typed.jsonl" // by such a name, other copies find it
-		}
+	m.sources = []*drawnSource{{live: true}, {}, {log: "copy-typed-"}} // by such a name, other copies find it
+	for name, s := range m.sources {
+		s.copiedDay = map[int]int{}
 		s.open = func(day int) string {
-			switch way {
-			case 0:
+			switch {
+			case s.live:
 				live.hold(s.days[day])
 				return live.url
-			case 1:
-				return writeDump(m.t, "dump.rdb", s.days[day], day, "")
-			case 2:
-				return writeDump(m.t, firstDay.AddDate(0, 0, day).Format("backups/2006-01-02/dump.rdb"), s.days[day], day, "")
-			case 3:
-				return writeDump(m.t, fmt.Sprintf("night-%d/dump.rdb", day/2), s.days[day], day, strings.Repeat("a", 40))
-			case 5, 6:
-				return writeDump(m.t, fmt.Sprintf("server-%d/night-%d/save.rdb", name, day/2), s.days[day], day, "")
+			case s.log == "":
+				return writeDump(m.t, "dump.rdb", s.days[day], day, strings.Repeat("a", 40))
 			}
-			return filepath.Dir(writeDump(m.t, "data/dump.rdb", s.days[day], day, "")) // as a folder
+			return writeDump(m.t, "dump.rdb", s.days[day], day, "")
 		}
 		s.evolve(m.random, name)
-		m.sources = append(m.sources, s)
 	}
 }
 
@@ -235,11 +245,14 @@ func (m *model) drawCopy() *drawnCopy {
 	if !s.live && m.random.IntN(4) == 0 {
 		c.day = m.random.IntN(len(s.days))
 	}
-	c.older = c.day < s.copiedDay
+	c.older = c.day < s.copiedDay[c.filter]
 	filter := drawnFilters()[c.filter]
 	c.options = filter.options
 	c.options.OnConflict = []keycopy.Conflict{keycopy.Fail, keycopy.Skip, keycopy.Skip, keycopy.Replace}[m.random.IntN(4)]
-	c.options.Log = s.log
+	if s.log != "" {
+		c.options.Log = fmt.Sprint(s.log, c.filter, ".jsonl")
+	}
+	c.options.Delete = (s.live || s.log != "") && m.random.IntN(2) == 0
 	c.options.Snapshot = m.t.TempDir()
 	c.keys = maps.Clone(s.days[c.day])
 	maps.DeleteFunc(c.keys, func(key, _ string) bool { return !filter.selects(key) })
@@ -255,7 +268,7 @@ func (m *model) step() {
 	}
 	c := m.drawCopy()
 	argument, before := c.source.open(c.day), m.target.keys()
-	t.Logf("copy %s of day %d with filter %d and %s", argument, c.day, c.filter, c.options.OnConflict)
+	t.Logf("copy %s of day %d with filter %d, %s and delete %t", argument, c.day, c.filter, c.options.OnConflict, c.options.Delete)
 
 	logs := logSizes(t)
 	dry := c.options
@@ -270,7 +283,9 @@ func (m *model) step() {
 		}
 		return
 	}
-	c.advance(argument)
+	if !c.onlyAdds() {
+		c.source.copiedDay[c.filter] = c.day
+	}
 	if err != nil {
 		t.Log(err)
 	} else if planned.Keys != r.Keys || planned.Replaced != r.Replaced || planned.Updated != r.Updated || planned.Deleted != r.Deleted {
@@ -290,64 +305,41 @@ func (m *model) step() {
 // checkRefusal checks that an older save is refused if it meets a key, and that no harmless copy is.
 func (m *model) checkRefusal(c *drawnCopy, before keyspace, err error) {
 	meets := slices.ContainsFunc(slices.Collect(maps.Keys(c.keys)), func(key string) bool { return before[key] != "" })
-	may := meets && c.options.OnConflict == keycopy.Fail
-	must := may && c.older && !c.source.wentBack
-	if refused := refusesOlder(err); (refused && !may) || (must && !refused) {
-		m.t.Errorf("the error is %v, but a refusal is allowed: %t, and required: %t", err, may, must)
+	if want := meets && c.older && c.options.OnConflict == keycopy.Fail; refusesOlder(err) != want {
+		m.t.Errorf("the error is %v, want a refusal: %t", err, want)
 	}
 }
 
 // onlyAdds reports whether a copy must leave alone what its log lists.
 func (c *drawnCopy) onlyAdds() bool {
-	return c.older && c.source.log != "" && c.options.OnConflict != keycopy.Replace
+	return c.older && c.options.OnConflict != keycopy.Replace
 }
 
-// advance records that a copy was not refused.
-func (c *drawnCopy) advance(path string) {
-	s := c.source
-	s.moved = (s.path != "" && path != s.path) || (s.moved && c.day == s.copiedDay)
-	unrecognised := s.stable > 0 && s.moved && c.options.OnConflict == keycopy.Skip
-	s.path = path
-	s.wentBack = s.wentBack || unrecognised || (c.older && s.log == "")
-	if !c.onlyAdds() {
-		s.copiedDay = c.day
-	}
-}
-
-// updates reports whether a copy is of the source that has written a key: in no older state, or in one to which the user rolls back.
+// updates reports whether a copy has the log that has written a key: with no older save, or with one to which the user rolls back.
 func (m *model) updates(c *drawnCopy, key string) bool {
-	w := m.written[key]
-	return w != nil && w.source == c.source && (w.day <= c.day || c.source.log != "") && !c.onlyAdds()
+	return m.written[key] == c.log() && !c.onlyAdds()
 }
 
-// restores reports whether a copy deletes only keys that came from its own path.
-func (c *drawnCopy) restores() bool {
-	return c.source.log == "" && c.options.OnConflict == keycopy.Skip
-}
+func (c *drawnCopy) log() writing { return writing{c.source, c.filter} }
 
-// deletes reports whether a copy may delete a key.
-func (m *model) deletes(c *drawnCopy, key string) bool {
-	if !m.updates(c, key) {
-		return false
-	}
-	_, hadPath := m.written[key].paths[c.source.path]
-	moved := c.source.moved && !c.source.wentBack // each of several logs has its own last path
-	stays := c.restores() && (moved || !hadPath)
-	return !stays && m.written[key].filters[c.filter] && c.source.days[c.day][key] == ""
+// isSurplus reports whether a key was copied before, and the source lacks it.
+func (m *model) isSurplus(c *drawnCopy, key string) bool {
+	return m.updates(c, key) && c.keys[key] == ""
 }
 
 // checkLosses checks that a copy was allowed each change to what the target had, and counts them.
 func (m *model) checkLosses(c *drawnCopy, before, after keyspace) (changed, deleted int64) {
 	for key, old := range before {
 		allowed := true
+		isCopied := m.logged[c.log()][key] == old && !c.onlyAdds()
 		switch now := after[key]; now {
 		case old:
 		case "":
 			deleted++
-			allowed = m.deletes(c, key)
+			allowed = c.options.Delete && isCopied && c.keys[key] == ""
 		default:
 			changed++
-			allowed = now == c.keys[key] && (m.updates(c, key) || c.options.OnConflict == keycopy.Replace)
+			allowed = now == c.keys[key] && (isCopied || c.options.OnConflict == keycopy.Replace)
 		}
 		if !allowed {
 			m.t.Errorf("%s went from %q to %q", key, old, after[key])
@@ -364,19 +356,15 @@ func (m *model) checkProgress(c *drawnCopy, before, after keyspace, failure erro
 		}
 		return
 	}
+	skips := c.options.OnConflict == keycopy.Skip
 	for key, value := range c.keys {
-		inOrder := m.updates(c, key) && !c.source.wentBack
-		mayDiffer := before[key] != "" && m.written[key] == nil // a client's write goes unnoticed until the source changes the key
-		mayDiffer = mayDiffer || (before[key] != "" && c.options.OnConflict == keycopy.Skip && !inOrder)
+		mayDiffer := before[key] != "" && skips && !m.updates(c, key)
 		if after[key] != value && !mayDiffer {
 			m.t.Errorf("%s is %q after a complete copy, want %q", key, after[key], value)
 		}
 	}
-	if c.source.stable > 0 { // a guess deletes no key
-		return
-	}
 	for key := range after {
-		if m.deletes(c, key) && !c.source.wentBack && (!c.restores() || m.written[key].paths[c.source.path]) {
+		if m.isSurplus(c, key) && (c.options.Delete || !skips) {
 			m.t.Errorf("%s stays after a complete copy", key)
 		}
 	}
@@ -384,17 +372,16 @@ func (m *model) checkProgress(c *drawnCopy, before, after keyspace, failure erro
 
 // update records who has written the keys of the target.
 func (m *model) update(c *drawnCopy, before, after keyspace) {
-	maps.DeleteFunc(m.written, func(key string, _ *writing) bool { return after[key] == "" })
+	maps.DeleteFunc(m.written, func(key string, _ writing) bool { return after[key] == "" })
+	if m.logged[c.log()] == nil {
+		m.logged[c.log()] = keyspace{}
+	}
 	for key, value := range c.keys {
-		replaces := c.options.OnConflict == keycopy.Replace
-		switch w := m.written[key]; {
-		case after[key] != value:
-		case before[key] != value, w == nil && replaces:
-			m.written[key] = &writing{c.source, c.day, map[int]bool{c.filter: true}, map[string]bool{c.source.path: true}}
-		case m.updates(c, key), replaces:
-			w.day = min(w.day, c.day)
-			w.filters[c.filter] = true
-			w.paths[c.source.path] = w.paths[c.source.path] || c.restores()
+		if after[key] == value && before[key] != value {
+			m.written[key] = c.log()
+			m.logged[c.log()][key] = value
+		} else if after[key] == value && m.logged[c.log()][key] != "" { // an equal value stays with a log that has the key
+			m.logged[c.log()][key] = value
 		}
 	}
 }
@@ -414,10 +401,9 @@ func (m *model) undo(c *drawnCopy, before, after keyspace) {
 		if now[key] != old {
 			m.t.Errorf("%s is %q after the undo, want %q", key, now[key], old)
 		}
-		if after[key] != old {
+		replacedEqual := c.keys[key] != "" && c.options.OnConflict == keycopy.Replace // that may have been put back too
+		if after[key] != old || replacedEqual {
 			delete(m.written, key)
-		} else if _, read := c.keys[key]; read && c.options.OnConflict == keycopy.Replace {
-			c.source.wentBack = true // an equal value may have been put back too, and is then the target's own
 		}
 	}
 }
