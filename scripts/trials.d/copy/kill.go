@@ -95,7 +95,7 @@ type restartedCopy struct {
 }
 
 func (c *restartedCopy) start(ctx context.Context) (*trial.Command, error) {
-	return trial.Start(ctx, trial.Program("loadgen"), "copy", c.source.URL(), c.target.URL(), "--follow", "--log", c.log)
+	return trial.Start(ctx, trial.Program("loadgen"), "copy", c.source.URL(), c.target.URL(), "--follow", "--delete", "--log", c.log)
 }
 
 // startAndAwait starts the copy. It returns when the log records that all

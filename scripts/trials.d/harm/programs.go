@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -49,6 +50,9 @@ func (r *round) start(ctx context.Context, c command, line ...string) (err error
 	go func() {
 		<-c.Ended
 		c.atEnd <- r.counters.Now()
+		if slices.Contains(line, "--switch") {
+			r.endLastingPause()
+		}
 	}()
 	r.commands = append(r.commands, &c)
 	return nil

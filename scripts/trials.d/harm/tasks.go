@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -22,7 +23,7 @@ const maxRate = "4mb"
 
 // copyLine returns the command line of a copy from the cluster to the target.
 func (r *round) copyLine(flags ...string) []string {
-	line := []string{trial.Program("loadgen"), "copy", r.cluster.url(), r.target.url(), "--quiet", "--log", r.path("copy.jsonl")}
+	line := []string{trial.Program("loadgen"), "copy", r.cluster.url(), r.target.url(), "--quiet", "--log", r.path("copy.jsonl"), "--delete"}
 	return slices.Concat(line, flags, r.cluster.mapFlags(), r.target.mapFlags())
 }
 
@@ -33,7 +34,7 @@ func (r *round) startCopy(ctx context.Context, line, again []string, check func(
 // copy starts a copy of the cluster. It promises nothing about the counters,
 // since they change while it runs.
 func (r *round) copy(ctx context.Context) error {
-	line := r.copyLine("--max-rate", maxRate)
+	line := r.copyLine("--max-rate", maxRate, "--without", "databases")
 	return r.startCopy(ctx, line, line, func(ctx context.Context, _ ledger.Mark) error { return r.checkTarget(ctx, nil) })
 }
 
@@ -47,6 +48,17 @@ func (r *round) copyAndSwitch(ctx context.Context) error {
 	return r.startCopy(ctx, line, again, func(context.Context, ledger.Mark) error { return errors.New("the target lacks database 1") })
 }
 
+// endLastingPause lets the cluster accept writes again if a copy has switched, since the round goes on using it.
+func (r *round) endLastingPause() {
+	log, _ := os.ReadFile(r.path("copy.jsonl")) // a copy without a log has not switched
+	if !strings.Contains(string(log), `"event":"switched"`) {
+		return
+	}
+	for _, addr := range r.cluster.Addrs {
+		_, _ = trial.Ask(addr, "CLIENT", "UNPAUSE") // a node that is down has no pause
+	}
+}
+
 // copyOnceMore repeats the copy when nothing changes any more. It must bring the
 // target up to date. If the cluster has lost keys, it may refuse instead. After
 // the all-clear of --switch, the target belongs to the clients.
@@ -54,7 +66,7 @@ func (r *round) copyOnceMore(ctx context.Context) error {
 	if slices.ContainsFunc(r.commands, func(c *command) bool { return c.Code() == 0 && strings.Contains(c.String(), " --switch ") }) {
 		return nil
 	}
-	if err := r.startCopy(ctx, r.copyLine(), nil, r.checkTarget); err != nil {
+	if err := r.startCopy(ctx, r.copyLine("--without", "databases"), nil, r.checkTarget); err != nil {
 		return err
 	}
 	if err := r.last().await(ctx); err != nil {
