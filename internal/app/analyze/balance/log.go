@@ -51,10 +51,10 @@ func openAuditLog(path string) (l *auditLog, err error) {
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return nil, errors.New("another analyze balance is writing it: wait for it to finish, or use a different log file")
 	}
-	if err := checkBeginning(file); err != nil {
-		return nil, err
-	}
 	left, size, err := admin.ReadMoveLog(file)
+	if errors.Is(err, admin.ErrNoLog) {
+		return nil, fmt.Errorf("%w: name a new file", err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -63,24 +63,6 @@ func openAuditLog(path string) (l *auditLog, err error) {
 	}
 	_, err = file.Seek(size, io.SeekStart)
 	return &auditLog{file, left}, err
-}
-
-// logBeginning is the text with which every log begins.
-const logBeginning = `{"event":"` + string(admin.EventBegin) + `",`
-
-// checkBeginning returns an error unless a file begins as a log does, as far as it goes. A last
-// line without a newline is dropped as the remains of a killed balancer. In a file of the user's
-// that has only one line, that would be everything.
-func checkBeginning(file *os.File) error {
-	beginning := make([]byte, len(logBeginning))
-	n, err := file.ReadAt(beginning, 0)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	if !strings.HasPrefix(logBeginning, string(beginning[:n])) {
-		return errors.New("the file exists, and is not a log of analyze balance: name a new file")
-	}
-	return nil
 }
 
 // write appends a line to the log. If the line announces a move, write flushes
