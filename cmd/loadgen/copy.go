@@ -123,7 +123,8 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.job.Options.Assume, "assume", nil, "`facts` to take for granted: deleted, that keys which a restarted or "+
 		"emptied source lacks were deleted on purpose; replicated, that the target's replicas have everything; "+
 		"partial, that a backup lacks shards on purpose; room, that the keys fit in a target that hides its memory; "+
-		"unchanged, that no client has written to copied keys whose values cannot be checked")
+		"unchanged, that no client has written to copied keys whose values cannot be checked; "+
+		"unswitched, that no client has moved to the target after an earlier --switch")
 	f.StringVar(&o.job.Options.Snapshot, "snapshot", "", "`folder` in which to keep every value that copy overwrites or deletes")
 	f.StringVar(&o.job.Binary, "binary", "", "server that loads an append-only file (default: redis-server or valkey-server)")
 	f.StringVar(&o.undo, "undo", "", "restore the values in this `folder` of a copy with --snapshot")

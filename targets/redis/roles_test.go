@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/targets"
@@ -30,11 +29,11 @@ func memberOf(t *testing.T, c targets.Cluster, id string) targets.Member {
 
 // TestEmptiedNode moves all slots of a node away and back. With KeepPrimary,
 // the node stays a primary. Otherwise it becomes a replica, as is usual in
-// Redis, and can be made a primary again. On Redis 7.0 it would always stay one.
+// Redis, and can be made a primary again.
 func TestEmptiedNode(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	c := redistest.LaunchOn(t, peer.Redis8, redis.LaunchOptions{Nodes: 2})
+	c := redistest.Launch(t, 2)
 	ctx := testkit.Context(t)
 	node, err := c.AddNode(ctx)
 	if err != nil {

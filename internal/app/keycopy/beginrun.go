@@ -54,6 +54,13 @@ func (c *copying) checkChosenLog(ctx context.Context, from Source, isNew bool) e
 		return fmt.Errorf("--delete needs --log for a backup, since the next one may have no id that leads to the same log. "+
 			"Name the log of its earlier copies, if there were any. %s", c.CommandLine.to("use the log "+c.Log, "--log", c.Log))
 	}
+	if c.Delete && isNew && len(c.otherLogs) > 0 { // a mirror whose source has new ids would never delete its older keys
+		latest := c.otherLogs[0]
+		return fmt.Errorf("--delete needs --log here: the folder has the log of a copy from %s to this target, "+
+			"and nothing shows that this source is the same. %s. %s", latest.newest.sourceName(),
+			c.CommandLine.to("continue that copy if it is, now and in future", "--log", latest.path),
+			c.CommandLine.to("begin a log for another source", "--log", c.Log))
+	}
 	// The user may yet name another log, to which the keys that this run
 	// writes would be the target's own. So it writes none if it would fail.
 	if isNew && len(c.otherLogs) > 0 && !c.OnConflict.resolves() && !c.DryRun {
@@ -85,12 +92,12 @@ func (c *copying) openOwnLog(now *LogLine, r *resumeState, isNew bool) (*journal
 	case !r.takesFilters(now.Filters):
 		why := fmt.Sprintf("it belongs to a copy with %s, and this one has %s", describeFilters(r.begin.Filters), describeFilters(now.Filters))
 		err = fmt.Errorf("log %s: %w", c.Log, unsuitableLog(why))
+	case r.switched != "" && !slices.Contains(c.Assume, AssumeUnswitched):
+		err = fmt.Errorf("log %s: clients were told at %s to switch to the target, and another copy would bring back "+
+			"what they have deleted there since. %s", c.Log, r.switched, c.CommandLine.to("copy again if none of them did", "--assume", AssumeUnswitched))
 	}
 	if _, unsuitable := errors.AsType[unsuitableLog](err); unsuitable || errors.Is(err, admin.ErrNoLog) {
 		return j, fmt.Errorf("%w. %s", err, c.CommandLine.to("begin another log", "--log", freeLogName(c.Log)))
-	}
-	if errors.Is(err, errSwitched) {
-		return j, fmt.Errorf("%w. %s", err, c.CommandLine.to("copy again if none of them did", "--log", freeLogName(c.Log), "--on-conflict", string(Replace)))
 	}
 	return j, err
 }

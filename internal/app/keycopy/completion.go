@@ -18,11 +18,12 @@ const (
 	AssumeUnchanged  = "unchanged"  // copied keys whose values cannot be checked still hold what a copy wrote
 	AssumePartial    = "partial"    // a backup lacks shards on purpose
 	AssumeRoom       = "room"       // the keys fit in a target that does not say how much memory it has
+	AssumeUnswitched = "unswitched" // no client has moved to the target after the last switch
 )
 
 // Assumptions returns the possible values of Options.Assume.
 func Assumptions() []string {
-	return []string{AssumeDeleted, AssumePartial, AssumeReplicated, AssumeRoom, AssumeUnchanged}
+	return []string{AssumeDeleted, AssumePartial, AssumeReplicated, AssumeRoom, AssumeUnchanged, AssumeUnswitched}
 }
 
 // facts is everything that decides whether a copy is done.

@@ -229,3 +229,44 @@ func TestCommandsInRefusals(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// TestDeletionOfAnEqualKey follows onto a target that has the source's keys already.
+func TestDeletionOfAnEqualKey(t *testing.T) {
+	t.Parallel()
+	source, target := start(t, quickReplicas...), start(t)
+	for _, s := range []*server{source, target} {
+		s.Text("MSET", "session", "v", "job", "v", "gone on both", "v")
+	}
+	_, end := startFollowing(t, Running(source.nodes()), target, Options{})
+	target.Value("DEL", "gone on both")
+	source.Value("DEL", "gone on both")
+	awaitLastChange(t, source, target)
+	source.Value("DEL", "session")
+	_, err := end()
+	wantError(t, err, `has deleted the key "session"`)
+
+	_, end = startFollowing(t, Running(source.nodes()), target, Options{OnConflict: Replace})
+	source.Value("DEL", "job")
+	if _, err := end(); err != nil {
+		t.Error(err)
+	}
+	target.wantValues("v ", "session", "job")
+}
+
+// TestSecondSwitch goes back to the source after a switch, and deletes a key there.
+func TestSecondSwitch(t *testing.T) {
+	t.Parallel()
+	source, target := start(t, quickReplicas...), start(t)
+	source.Text("MSET", "a", "v", "job", "v")
+	o := switching(t, "", func() {})
+	mustCopy(t, Running(source.nodes()), target.nodes(), o)
+	source.Text("CLIENT", "UNPAUSE")
+	source.Value("DEL", "job")
+	refused(t, Running(source.nodes()), target.nodes(), o, "--assume unswitched")
+
+	o.Assume = []string{AssumeUnswitched}
+	o.Delete = true
+	mustCopy(t, Running(source.nodes()), target.nodes(), o)
+	source.Text("CLIENT", "UNPAUSE")
+	target.wantValues("v ", "a", "job")
+}

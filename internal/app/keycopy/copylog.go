@@ -51,7 +51,7 @@ const (
 	EventOrigins LogEvent = "origins"
 
 	EventFollowed LogEvent = "followed" // everything is copied, and the copy continues with changes at the source
-	EventSwitched LogEvent = "switched" // clients may now use the target, so the copy cannot be continued
+	EventSwitched LogEvent = "switched" // clients may now use the target, so the copy goes on only with AssumeUnswitched
 
 	// EventReplaced records keys with the values that they had before a
 	// copy replaced them. Only snapshots use it.

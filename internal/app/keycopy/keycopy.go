@@ -201,6 +201,7 @@ type copying struct {
 	surplus        tally                   // see facts
 	wouldBeGone    map[string]bool         // keys that a dry run would have deleted
 	conflicted     sync.Once               // sets conflict
+	equalOwn       sync.Once               // warns of the target's own keys with equal values
 	conflict       error                   // see conflictError
 	// wentBack holds all values that this run has logged, by the hashes of their keys, for slots in which
 	// the target may have gone back to older data. It is nil unless a copy that follows its source reads them again.

@@ -1,7 +1,6 @@
 package keycopy
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,15 +19,14 @@ type resumeState struct {
 	pending map[int64][]LogKey // batches not yet logged as written
 	twice   map[uint64]bool    // hashes of keys whose last value is unknown: they were written twice, or refused
 	wrote   string             // when the last run began that wrote keys or was complete
+
+	switched string // when the latest run told clients to switch, if it did
 }
 
 // newResumeState returns the state for a copy with some options, which reads its log into keys.
 func newResumeState(keys *owned, o *Options) *resumeState {
 	return &resumeState{owned: keys, old: oldLog{filters: o.filterText(), byType: o.Kinds != nil, disowned: map[uint64]bool{}}}
 }
-
-// errSwitched means that a log ends with a switch.
-var errSwitched = errors.New("another copy would overwrite what they have written there since")
 
 // lineages returns what the log knows about the data of both sides.
 func (r *resumeState) lineages() (source, target Lineage) {
@@ -54,6 +52,7 @@ func (r *resumeState) line(l *LogLine) error {
 	case EventBegin:
 		r.pending = map[int64][]LogKey{}
 		r.twice = map[uint64]bool{}
+		r.switched = ""
 	case EventEnd:
 		r.wrote = r.begin.Time
 	case EventWrite:
@@ -83,7 +82,7 @@ func (r *resumeState) line(l *LogLine) error {
 		}
 		delete(r.pending, l.Batch)
 	case EventSwitched:
-		return fmt.Errorf("clients were told at %s to switch to the target: %w", l.Time, errSwitched)
+		r.switched = l.Time
 	case EventDeleted:
 		for _, k := range l.Keys {
 			o.forget(k.Name)

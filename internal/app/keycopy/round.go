@@ -2,11 +2,13 @@ package keycopy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
@@ -58,8 +60,8 @@ func (f *follower) copy(ctx context.Context, names []string) error {
 // remove deletes those keys on the target that the copy has written. The source has
 // just said that it lacks them.
 func (f *follower) remove(ctx context.Context, gone [][]byte) (err error) {
-	if slices.ContainsFunc(gone, func(name []byte) bool { return f.c.owned.wasEqual(name) && !f.c.owned.has(name) }) {
-		f.c.warn(othersKeysKept.New("the source has deleted keys that the target had before this copy: they are the target's own, and stay"))
+	if err := f.refuseOwn(ctx, gone); err != nil {
+		return err
 	}
 	gone = slices.DeleteFunc(gone, func(name []byte) bool { return !f.c.owned.has(name) })
 	if len(gone) == 0 {
@@ -94,6 +96,25 @@ func (f *follower) remove(ctx context.Context, gone [][]byte) (err error) {
 		}
 	}
 	return nil
+}
+
+// refuseOwn returns an error if the source has deleted a key that the target had before the copy, with
+// an equal value. That is a conflict like any other change of it: after a switch, clients would see the key again.
+func (f *follower) refuseOwn(ctx context.Context, gone [][]byte) (conflict error) {
+	own := lists.Where(gone, func(name []byte) bool { return f.c.owned.wasEqual(name) && !f.c.owned.has(name) })
+	if len(own) == 0 {
+		return nil
+	}
+	err := f.c.lookAtEach(ctx, own, func(name []byte, s *targetValue) {
+		expiresToo := s.expireMillis > 0 && s.expireMillis <= s.nowMillis+relativeShiftMillis
+		if !s.absent && !expiresToo {
+			conflict = fmt.Errorf("the source has deleted the key %.200q, which the target had before this copy, so it is the target's own. %s%s. %s",
+				name, f.c.adviseOtherLog(name),
+				f.c.CommandLine.to("keep the target's keys", "--on-conflict", string(Skip)),
+				f.c.CommandLine.to("let them follow the source, once you have deleted this one", "--on-conflict", string(Replace)))
+		}
+	})
+	return errors.Join(conflict, err)
 }
 
 // hearLimit is how long a deletion waits for the replication streams, before the round is tried again.

@@ -250,6 +250,9 @@ func (w *writer) decide(b *batch, conflict *error) error {
 	return nil
 }
 
+const equalOwnText = "keys that the target had already, with equal values, stay its own, so --delete never removes them. " +
+	"For a mirror, give the --log of the copy that wrote them, or empty the target first"
+
 // judge chooses the action for a key, and counts it. The second argument
 // reports whether the target has the key.
 func (c *copying) judge(i *item, there bool) (action, error) {
@@ -258,7 +261,7 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 		c.count.Kept.Add(1)
 		return unchanged, nil // keep would take the key out of the log
 	}
-	replaces := c.OnConflict == Replace && !i.equal
+	replaces := c.OnConflict == Replace && (!i.equal || c.Follow) // only a copied key follows the source's deletion
 	before := c.owned.claim(i, !there || replaces)
 	if c.owned.isFollowed(i.key) {
 		c.owned.sent.push(c.owned.hash(i.key), i.version())
@@ -275,9 +278,12 @@ func (c *copying) judge(i *item, there bool) (action, error) {
 			i.over = byCopy
 		}
 		return replaceAgain, nil
-	case there && !before.ours && i.equal && c.OnConflict != Skip:
+	case there && !before.ours && i.equal && !replaces && c.OnConflict != Skip:
 		c.count.Unchanged.Add(1)
 		c.owned.noteEqual(i.key)
+		if c.Delete {
+			c.equalOwn.Do(func() { c.warn(othersKeysKept.New(equalOwnText)) })
+		}
 		return keep, nil
 	case there && !before.ours && c.OnConflict != Replace:
 		c.count.Kept.Add(1)

@@ -197,6 +197,19 @@ func TestReplaceTakesOverOnlyKeysThatDiffer(t *testing.T) {
 	target.want(t, numbered("k", 2, "equal", "v"))
 }
 
+// A restarted source looks like another one. If its mirror began a new log, no older key would ever be deleted.
+func TestDeleteBeginsNoLogBesideAnother(t *testing.T) {
+	target, source, restarted := emptyTarget(t), startServer(t), startServer(t)
+	source.hold(numbered("k", 3))
+	first := target.mustCopy(t, source.url, keycopy.Options{Delete: true})
+	restarted.hold(numbered("k", 2))
+	_, err := target.copyFrom(t, restarted.url, keycopy.Options{Delete: true})
+	if flags := commandIn(t, err, "continue that copy"); !slices.Equal(flags, []string{"--log", first.Log}) {
+		t.Errorf("the command has the flags %q", flags)
+	}
+	wantWarning(t, target.mustCopy(t, restarted.url, keycopy.Options{Delete: true, Log: "new.jsonl"}), "--delete never removes them")
+}
+
 func TestDeleteNeedsALogForABackup(t *testing.T) {
 	target := emptyTarget(t)
 	log := target.mustCopy(t, writeDump(t, "dump.rdb", numbered("k", 3), 0, ""), keycopy.Options{}).Log
