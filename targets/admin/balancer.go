@@ -74,6 +74,7 @@ func BeginBalance(ctx context.Context, n *nodes.Nodes, o BalanceOptions) (*Balan
 	if pushed != nil {
 		o.Strategy = targets.Pushed
 	}
+	n.TellOfWaits(o.Say)
 	own := NewHolder("analyze balance")
 	lock, dead, err := Take(ctx, n.Access(), Options{Own: own, Before: o.Left.Run, Say: o.Say})
 	if err != nil {

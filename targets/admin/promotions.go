@@ -16,7 +16,8 @@ type electing interface {
 	RecallElections(stood map[string]time.Time)
 }
 
-// TellOfWaits makes a cluster call tell before a failover or its rollback waits for an election.
+// TellOfWaits makes a cluster call tell before a failover or its rollback waits for an election,
+// or a migration for pings.
 func TellOfWaits(cluster targets.Cluster, tell func(text string)) {
 	if e, waits := cluster.(electing); waits {
 		e.TellOfWaits(tell)

@@ -200,8 +200,8 @@ func (r *rollback) outcome(left *RunChanges, p plan) Outcome {
 	}
 }
 
-// migration returns the options with which slots move back. No load runs meanwhile, so the keys of
-// the run stay as they are, unless the nodes evict them.
+// migration returns the options with which slots move back. No load runs meanwhile, so no client
+// deletes the keys of the run.
 func (r *rollback) migration(strategy targets.Strategy) targets.Migration {
 	return targets.Migration{
 		Strategy: strategy, KeepPrimary: true, MayEvict: r.mayEvict, OwnPrefix: cmp.Or(r.changes.Prefix, r.changes.KeptPrefix),

@@ -75,7 +75,7 @@ func ListsMigrations(ctx context.Context, client redisclient.Client) bool {
 func (n *Nodes) checkAllowed(ctx context.Context, nodes []node, moves []targets.Move) error {
 	return n.checkRules(ctx, nodes, moves, func(ctx context.Context, asked node, slots []slot.Slot) ([]string, error) {
 		if rules, err := asked.missingKeyByKey(ctx); err != nil || len(rules) > 0 {
-			return rules, err
+			return append(rules, MissingForEchoes(ctx, asked.client)...), err
 		}
 		return asked.missingForKeys(ctx, slots, slotsAtOnce, 1)
 	})

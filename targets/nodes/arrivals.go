@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -201,6 +202,9 @@ func (n *Nodes) slotsWithOwnKeys(ctx context.Context, moves []targets.Move, pref
 	}
 	for _, b := range batches(moves) {
 		source := n.node(b.From).in(n.options.DB)
+		if mayDropKeys(ctx, source, n.node(b.To)) {
+			continue
+		}
 		for part := range slices.Chunk(b.slots(), slotsAtOnce) {
 			listed, _ := source.listKeys(ctx, part, ownKeySample) // after an error, an empty slot only gets the note
 			var own []string
@@ -220,6 +224,19 @@ func (n *Nodes) slotsWithOwnKeys(ctx context.Context, moves []targets.Move, pref
 		}
 	}
 	return found
+}
+
+// expiringFields matches a line of INFO keyspace that counts hashes whose fields expire, on Redis or Valkey.
+var expiringFields = regexp.MustCompile(`\b(subexpiry|keys_with_volatile_items)=[1-9]`)
+
+// mayDropKeys reports whether the servers themselves may remove a key without a TTL that moves between
+// them: by eviction, or when the last field of a hash expires.
+func mayDropKeys(ctx context.Context, source, destination node) bool {
+	keyspace, errKeyspace := source.info(ctx, "keyspace")
+	memory, errMemory := destination.info(ctx, "memory")
+	evicts := memory.Int("maxmemory") > 0 && strings.HasPrefix(memory["maxmemory_policy"], "allkeys")
+	fieldsExpire := slices.ContainsFunc(slices.Collect(maps.Values(keyspace)), expiringFields.MatchString)
+	return evicts || fieldsExpire || errKeyspace != nil || errMemory != nil
 }
 
 // TakeEmptied returns a note if slots were found empty after their move, since the last call.

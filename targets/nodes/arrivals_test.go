@@ -88,6 +88,23 @@ func TestEmptySlotIsALossOnlyWithEvidence(t *testing.T) {
 	}
 }
 
+func TestKeysThatServersMayDropProveNoLoss(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	n, conns := realCluster(t, peer.Valkey, "0-99", "100-16383")
+	proves := func() bool { return n.slotsWithOwnKeys(testkit.Context(t), movesOf(0, 1, 1), "{")[1] }
+	key := "{" + SlotTags()[1] + "}hash"
+	conns[0].Value("HSET", key, "field", "value")
+	lasting := proves()
+	conns[1].Text("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "allkeys-lru")
+	evictable := proves()
+	conns[1].Text("CONFIG", "SET", "maxmemory", "0")
+	conns[0].Value("HEXPIRE", key, "3600", "FIELDS", "1", "field")
+	if expiring := proves(); !lasting || evictable || expiring {
+		t.Errorf("a hash proves a loss: %t; if it may be evicted: %t; if its field expires: %t", lasting, evictable, expiring)
+	}
+}
+
 // After a broken connection, a source repeats its MIGRATE, and meets the keys of the first attempt.
 func TestMigrateThatMeetsItsOwnKeysGoesOn(t *testing.T) {
 	testkit.Long(t)

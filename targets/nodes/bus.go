@@ -28,7 +28,10 @@ const (
 	// busLimit is the longest wait. It is longer than the default node timeout, after which a
 	// server that cannot be reached is known as such.
 	busLimit = 20 * time.Second
-	echoPoll = time.Millisecond
+	// pingLimitPerServer adds to that for a ping. A server pings one other each second, chosen at
+	// random, so a pair's wait grows with the size of the cluster.
+	pingLimitPerServer = 15 * time.Second
+	echoPoll           = time.Millisecond
 	// echoRepeat is the time after which an echo is sent again. It is lost if its link is down.
 	echoRepeat = time.Second
 	// silenceLasts is how long a bystander that has not answered is not asked again. Each attempt
@@ -177,11 +180,11 @@ func (b *bus) look(ctx context.Context) error {
 }
 
 // until waits until check finds no fault in the views. It begins with those of the last look.
-func (b *bus) until(ctx context.Context, check func() error) error {
+func (b *bus) until(ctx context.Context, limit time.Duration, check func() error) error {
 	if check() == nil {
 		return nil
 	}
-	return settle(ctx, busLimit, func(ctx context.Context) error {
+	return settle(ctx, limit, func(ctx context.Context) error {
 		if err := b.look(ctx); err != nil {
 			return err
 		}
@@ -192,7 +195,7 @@ func (b *bus) until(ctx context.Context, check func() error) error {
 // awaitAnswers waits for the answers to pings that were sent over links before the last look.
 func (b *bus) awaitAnswers(ctx context.Context, links []link) error {
 	left := slices.Clone(links)
-	return b.until(ctx, func() error {
+	return b.until(ctx, busLimit, func() error {
 		left = slices.DeleteFunc(left, func(l link) bool { return !l.matters() || l.to.view.Statuses[l.from.ID].PingSent == 0 })
 		if len(left) > 0 {
 			return fmt.Errorf("%s waits for an answer from %s over the cluster bus", left[0].to.Addr(), left[0].from.Addr())
@@ -313,10 +316,16 @@ func (b *bus) awaitPings(ctx context.Context, links []link) error {
 		isHearsay := status.PongReceived%1000 == 0 // third servers pass these times on in whole seconds
 		return known && status.PongReceived != last && !isHearsay
 	}
-	return b.until(ctx, func() error {
+	rules := strings.Join(echoRules, " ")
+	b.all.toldOfPings.Do(func() {
+		b.all.Tell("slots wait until their nodes have pinged each other, which can take seconds for each server " +
+			"of the cluster; the ACL rules " + rules + " spare that")
+	})
+	limit := busLimit + time.Duration(len(links[0].from.view.Statuses))*pingLimitPerServer
+	return b.until(ctx, limit, func() error {
 		if left = slices.DeleteFunc(left, isDone); len(left) > 0 {
 			return fmt.Errorf("%s has not pinged %s over the cluster bus; with the ACL rules %s, no ping is needed",
-				left[0].from.Addr(), left[0].to.Addr(), strings.Join(echoRules, " "))
+				left[0].from.Addr(), left[0].to.Addr(), rules)
 		}
 		return nil
 	})
@@ -324,6 +333,22 @@ func (b *bus) awaitPings(ctx context.Context, links []link) error {
 
 // echoRules are the ACL rules that echoes need.
 var echoRules = []string{"+publish", "+subscribe", "&slotbench:*"}
+
+// MissingForEchoes returns the ACL rules without which a user's migrations wait for pings, on the
+// servers where they do. A refusal for another rule should name them too.
+func MissingForEchoes(ctx context.Context, client redisclient.Client) []string {
+	asked := node{client: client}.pinned()
+	defer asked.client.Close()
+	if traits, _ := asked.busTraits(ctx); !traits.keepsMarks && !traits.takesImports {
+		return nil
+	}
+	channel := newEchoChannel()
+	answers, _ := asked.pipeline(ctx, CallTimeout, [][]any{{"PUBLISH", channel, ""}, {"SUBSCRIBE", channel}})
+	if redisclient.HasCode(redisclient.Batch(answers).Err(), "NOPERM") {
+		return echoRules
+	}
+	return nil
+}
 
 // pinned returns the node with a single connection of its own. The caller closes its client.
 func (n node) pinned() node {

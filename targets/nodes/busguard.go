@@ -3,6 +3,7 @@ package nodes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -41,6 +42,10 @@ type busGuard struct {
 
 	leader int                // a destination that has the highest epoch and will not raise it, or -1
 	marked map[slot.Slot]bool // slots whose marks could not be cleared; see mover.release
+	urgent map[slot.Slot]bool // those of them that are marked at their source's replicas until they move
+	// drained holds, by source and destination, the source's slots at a time before which all
+	// its messages have arrived. It lists only sources that broadcast nothing until they take a slot.
+	drained map[[2]int][]slot.Range
 }
 
 // newBusGuard returns the guard for moves that begin with one to the given destination.
@@ -52,7 +57,10 @@ func (n *Nodes) newBusGuard(ctx context.Context, nodes []node, destination int, 
 	if info.Int("cluster_stats_messages_received") == 0 {
 		return nil, nil
 	}
-	g := &busGuard{all: n, nodes: nodes, traits: traits, leader: -1, marked: map[slot.Slot]bool{}}
+	g := &busGuard{
+		all: n, nodes: nodes, traits: traits, leader: -1,
+		marked: map[slot.Slot]bool{}, urgent: map[slot.Slot]bool{}, drained: map[[2]int][]slot.Range{},
+	}
 	if own := info.Int("cluster_my_epoch"); own > 0 && own == info.Int("cluster_current_epoch") {
 		g.leader = destination
 	}
@@ -123,7 +131,7 @@ func quieten(ctx context.Context, b *bus, senders []string) error {
 	if err := b.look(ctx); err != nil {
 		return err
 	}
-	return b.until(ctx, func() error { return checkNamedRightly(b, senders) })
+	return b.until(ctx, busLimit, func() error { return checkNamedRightly(b, senders) })
 }
 
 // checkNamedRightly returns an error if a server names one of the senders as the owner of a slot that
@@ -205,47 +213,51 @@ func (g *busGuard) idsOf(b Batch) [2]string { return [2]string{g.nodes[b.From].I
 // protect does what quieten has left to do for exposed pairs: it clears their marks, and waits
 // until the destinations have read all that the sources have sent.
 func (g *busGuard) protect(ctx context.Context, b *bus, exposed []exposedPair, moves []targets.Move, mayClear bool) error {
-	var protected []exposedPair
+	omitted := map[int][]slot.Range{} // by source, if its marks are cleared
 	var links []link
 	for _, pair := range exposed {
-		if g.traits[pair.To].keepsMarks && !(mayClear && g.traits[pair.From].keepsMarks) {
+		from, to := g.traits[pair.From], g.traits[pair.To]
+		if to.keepsMarks && !from.keepsMarks { // a later release may broadcast at any time
 			if mayClear && b.noEchoes { // each group would be unserved until the next ping
 				return RightsError(g.nodes[pair.From].Addr(), g.all.options.Username, echoRules)
 			}
-			for _, move := range pair.Moves {
-				g.marked[move.Slot] = true
-			}
 			continue
 		}
-		protected = append(protected, pair)
 		links = append(links, link{b.server(g.nodes[pair.From].ID), b.server(g.nodes[pair.To].ID)})
 	}
-	if len(protected) == 0 {
-		return nil
-	}
-	omitted := map[int][]slot.Range{} // by source
-	for _, pair := range protected {
-		if _, done := omitted[pair.From]; done || !g.traits[pair.To].keepsMarks {
+	for _, pair := range exposed {
+		if omitted[pair.From] != nil || !mayClear || !g.traits[pair.From].keepsMarks || !g.traits[pair.To].keepsMarks {
 			continue
 		}
-		s, err := g.clearMarks(ctx, pair.Batch, moves)
-		if err != nil {
+		switch s, err := g.clearMarks(ctx, pair.Batch, moves); {
+		case err == nil:
+			omitted[pair.From] = []slot.Range{{First: s, Last: s}}
+		case !errors.Is(err, errMarksStay):
 			return err
 		}
-		omitted[pair.From] = []slot.Range{{First: s, Last: s}}
 	}
 	if len(omitted) > 0 {
 		if err := cmp.Or(b.awaitEchoes(ctx, links), b.look(ctx)); err != nil {
 			return err
 		}
 	}
-	if b.noEchoes {
+	if b.noEchoes && len(links) > 0 {
 		if err := b.awaitPings(ctx, links); err != nil {
 			return err
 		}
 	}
-	for i, pair := range protected {
-		g.all.protectedPairs.Store(g.idsOf(pair.Batch), protectedPair{links[i].from.view.OwnEpoch(), pair.owned, omitted[pair.From]})
+	for _, pair := range exposed {
+		if g.traits[pair.From].keepsMarks {
+			g.drained[[2]int{pair.From, pair.To}] = pair.owned
+		}
+		if g.traits[pair.To].keepsMarks && omitted[pair.From] == nil {
+			for _, move := range pair.Moves {
+				g.marked[move.Slot] = true
+			}
+			continue
+		}
+		epoch := b.server(g.nodes[pair.From].ID).view.OwnEpoch()
+		g.all.protectedPairs.Store(g.idsOf(pair.Batch), protectedPair{epoch, pair.owned, omitted[pair.From]})
 	}
 	return nil
 }
@@ -270,20 +282,36 @@ func (g *busGuard) beginPair(ctx context.Context, move targets.Move, earlier []t
 	return awaitEpochs(ctx, g.nodes, move)
 }
 
+// inOrder returns moves with the urgent ones first, so that an interruption leaves no mark at a replica.
+func (g *busGuard) inOrder(moves []targets.Move) []targets.Move {
+	if g == nil {
+		return moves
+	}
+	urgent := lists.Where(moves, func(m targets.Move) bool { return g.urgent[m.Slot] })
+	return append(urgent, lists.Where(moves, func(m targets.Move) bool { return !g.urgent[m.Slot] })...)
+}
+
 // mayBeMarked reports whether the destination of a slot may have marked it.
 func (g *busGuard) mayBeMarked(s slot.Slot) bool { return g != nil && g.marked[s] }
 
 // awaitClaims waits until the destination of a move has read all that its source has sent.
+//
+// No node serves the slot meanwhile, and without echoes, the next ping may be seconds away. But a
+// source that has taken no slot since it was drained has sent only pings and answers, and the views
+// show whether one of those is under way.
 func (g *busGuard) awaitClaims(ctx context.Context, move targets.Move) error {
 	if g == nil || move.From == move.To {
 		return nil
 	}
-	b := &bus{all: g.all, channel: newEchoChannel()}
-	b.servers = []*busServer{{node: g.nodes[move.From], takesPart: true}, {node: g.nodes[move.To], takesPart: true}}
+	source, destination := &busServer{node: g.nodes[move.From], takesPart: true}, &busServer{node: g.nodes[move.To], takesPart: true}
+	b := &bus{all: g.all, channel: newEchoChannel(), servers: []*busServer{source, destination}}
 	defer b.close()
-	links := []link{{b.servers[0], b.servers[1]}}
+	links := []link{{source, destination}}
 	if err := b.look(ctx); err != nil {
 		return err
+	}
+	if before, known := g.drained[[2]int{move.From, move.To}]; known && ownsNoMoreThan(source.view, before) {
+		return b.awaitAnswers(ctx, append(links, link{destination, source}))
 	}
 	if err := b.awaitAnswers(ctx, links); err != nil {
 		return err
@@ -292,6 +320,17 @@ func (g *busGuard) awaitClaims(ctx context.Context, move targets.Move) error {
 		return err
 	}
 	return b.awaitPings(ctx, links)
+}
+
+// ownsNoMoreThan reports whether all slots of the node that returned view are among some slots.
+func ownsNoMoreThan(view View, slots []slot.Range) bool {
+	own, _ := view.Primary(view.Myself)
+	for s := range slot.In(own.Owned) {
+		if !slot.Holds(slots, s) {
+			return false
+		}
+	}
+	return true
 }
 
 // awaitHeard waits until all servers have heard of moves by gossip. The primaries name the new
@@ -307,7 +346,7 @@ func (g *busGuard) awaitHeard(ctx context.Context, moved []targets.Moved) error 
 	}
 	defer b.close()
 	pairs := batches(lists.Map(moved, func(m targets.Moved) targets.Move { return m.Move }))
-	return b.until(ctx, func() error {
+	return b.until(ctx, busLimit, func() error {
 		for _, pair := range pairs {
 			ids := g.idsOf(pair)
 			for _, l := range b.linksFrom(ids[1:]) {

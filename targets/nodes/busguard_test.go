@@ -103,6 +103,14 @@ func TestMarkedSlotsSurviveALateClaim(t *testing.T) {
 		_, err := c.Migrate(testkit.Context(c.t), movesOf(0, 1, 0, 1), targets.Migration{End: func(targets.Moved) { c.link.Thaw() }})
 		return err
 	}
+	migrateBackwards := func(c *lateCluster) error {
+		_, err := c.Migrate(testkit.Context(c.t), movesOf(0, 1, 1, 0), targets.Migration{})
+		return err
+	}
+	migrateFull := func(c *lateCluster) error {
+		c.conns[0].Text("CONFIG", "SET", "maxmemory", "1")
+		return migrate(c)
+	}
 	repair := func(c *lateCluster) error {
 		c.conns[1].Text("CLUSTER", "SETSLOT", "1", "IMPORTING", c.ids[0])
 		c.conns[0].Text("CLUSTER", "SETSLOT", "1", "MIGRATING", c.ids[1])
@@ -115,6 +123,8 @@ func TestMarkedSlotsSurviveALateClaim(t *testing.T) {
 	}{
 		"some slots of a node": {[]string{"0-99", "100-199", "200-16383"}, migrate},
 		"all slots of a node":  {[]string{"0-1", "2-199", "200-16383"}, migrate},
+		"the omitted slot":     {[]string{"0-1", "2-199", "200-16383"}, migrateBackwards},
+		"a full source":        {[]string{"0-99", "100-199", "200-16383"}, migrateFull},
 		"an unfinished move":   {[]string{"0-99", "100-199", "200-16383"}, repair},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -135,7 +145,7 @@ func TestMarkedSlotsSurviveALateClaim(t *testing.T) {
 						view, err := clusternodes.ParseView(c.conns[0].Text("CLUSTER", "NODES"), "")
 						return err == nil && view.Statuses[c.ids[1]].PingSent != 0
 					})
-				case name == "PUBLISH":
+				case name == "PUBLISH", name == "CLUSTER NODES" && isReleased(c):
 					c.link.Thaw()
 				}
 			})
@@ -146,6 +156,65 @@ func TestMarkedSlotsSurviveALateClaim(t *testing.T) {
 				t.Errorf("the destination holds %d of %d keys; error: %v; a ping was held: %t", got, keysPerSlot, err, held)
 			}
 		})
+	}
+}
+
+// A replica keeps its marks when it takes over. So if a move has left one on a slot of its primary,
+// the last claim of that primary wins the slot, and the replica deletes the keys.
+func TestFailoverAfterAMoveKeepsAllSlots(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	c := startLateCluster(t, peer.Redis7, "0-99", "", "100-16383")
+	c.conns[1].Text("CLUSTER", "REPLICATE", c.ids[0])
+	testkit.Until(t, "the primaries know the replica", func() bool { return len(c.viewAt(0).Replicas) == 1 && len(c.viewAt(2).Replicas) == 1 })
+	if _, err := c.Migrate(testkit.Context(t), movesOf(0, 2, 0, 1), targets.Migration{}); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitBus()
+	c.link.Freeze()
+	testkit.Until(t, "the primary has sent a ping", func() bool { return c.viewAt(0).Statuses[c.ids[1]].PingSent != 0 })
+	c.conns[1].Text("CLUSTER", "FAILOVER", "TAKEOVER")
+	c.link.Thaw()
+	c.awaitBus()
+	if own, _ := c.viewAt(1).Primary(c.ids[1]); slot.Text(own.Owned) != "2-99" {
+		t.Errorf("the replica has taken over the slots %s, want 2-99", slot.Text(own.Owned))
+	}
+}
+
+// isReleased reports whether node 0 has given up slot 1, and node 1 has not taken it yet.
+func isReleased(c *lateCluster) bool {
+	source, _ := clusternodes.ParseView(c.conns[0].Text("CLUSTER", "NODES"), "")
+	destination, _ := clusternodes.ParseView(c.conns[1].Text("CLUSTER", "NODES"), "")
+	return !source.Claims(1) && !destination.Claims(1)
+}
+
+// No node serves a marked slot while the mover waits for its claims. So that must not
+// take an echo, for which a user without channels would wait for the next ping.
+func TestMarkedSlotWaitsForNoEcho(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	c := startLateCluster(t, peer.Redis7, "0-1", "2-199", "200-16383")
+	c.onCommand(func(name string) {
+		if name == "PUBLISH" && isReleased(c) {
+			t.Error("the mover has sent an echo while slot 1 was unserved")
+		}
+	})
+	if _, err := c.Migrate(testkit.Context(t), movesOf(0, 1, 1, 0), targets.Migration{}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestSubscribersOfOtherSlotsStay(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	n, conns := realCluster(t, peer.Redis7, "0-99", "100-16383")
+	channel := SlotTags()[99]
+	peer.Dial(t, n.node(0).Addr()).Value("SSUBSCRIBE", channel)
+	if _, err := n.Migrate(testkit.Context(t), movesOf(0, 1, 1), targets.Migration{}); err != nil {
+		t.Fatal(err)
+	}
+	if receivers, _ := conns[0].Value("SPUBLISH", channel, "text").Int(); receivers != 1 {
+		t.Errorf("the channel has %d subscribers", receivers)
 	}
 }
 
@@ -163,13 +232,14 @@ func TestValkeyTakesNoHalfMovedSlot(t *testing.T) {
 		}
 	}
 	fillSlots(c.conns[0], 201)
+	outside := &lateCluster{t: t, Nodes: New(Options{Cluster: true}, c.List())}
+	defer outside.Close()
 	c.onCommand(func(name string) {
-		if name == "PUBLISH" {
+		holdsPing := outside.viewAt(0).Statuses[c.ids[1]].PingSent+outside.viewAt(2).Statuses[c.ids[1]].PingSent != 0
+		if name == "PUBLISH" || holdsPing { // the mover waits for either
 			c.link.Thaw()
 		}
 	})
-	outside := &lateCluster{t: t, Nodes: New(Options{Cluster: true}, c.List())}
-	defer outside.Close()
 	_, err := c.Migrate(testkit.Context(t), movesOf(0, 1, 201), targets.Migration{Pace: func(context.Context, int64) error {
 		c.link.Thaw()
 		outside.awaitBus()
@@ -197,16 +267,20 @@ func TestMarksAreClearedOnlyWithTheirRights(t *testing.T) {
 		err := n.Movable(t.Context(), movesOf(0, 1, 1))
 		if s == peer.Redis7 {
 			const rules = "+cluster|addslots +cluster|delslots +exec +multi"
-			if !strings.Contains(fmt.Sprint(err), "ACL SETUSER mover "+rules) {
+			if !strings.Contains(fmt.Sprint(err), "ACL SETUSER mover &slotbench:* "+rules+" +publish +subscribe") {
 				t.Fatalf("got %v, want a refusal that names %s", err, rules)
 			}
 			setUser(rules)
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		// Without channels, the mover waits for pings.
+		var told string
+		n.TellOfWaits(func(text string) { told = text })
 		if _, err := n.Migrate(testkit.Context(t), movesOf(0, 1, 1), targets.Migration{}); err != nil || len(conns[1].Keys()) != keysPerSlot {
 			t.Errorf("%d of %d keys have moved: %v", len(conns[1].Keys()), keysPerSlot, err)
+		}
+		if waits := s != peer.Redis8; strings.Contains(told, "pinged each other") != waits { // the user has no channels
+			t.Errorf("the user was told %q", told)
 		}
 	})
 }

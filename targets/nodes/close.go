@@ -253,10 +253,11 @@ func (m *mover) finishMove(ctx context.Context, u *unfinished, move targets.Move
 // guardAnew gives the mover the guard for one move, since any node may have been replaced. It returns
 // the traits of the destination.
 func (m *mover) guardAnew(ctx context.Context, move targets.Move) (destination busTraits, err error) {
-	if destination, err = m.nodes[move.To].busTraits(ctx); err == nil {
-		m.guard, err = m.all.newBusGuard(ctx, m.nodes, move.To, map[int]busTraits{move.To: destination})
+	traits, err := busTraitsOf(ctx, m.nodes, []targets.Move{move})
+	if err == nil {
+		m.guard, err = m.all.newBusGuard(ctx, m.nodes, move.To, traits)
 	}
-	return destination, err
+	return traits[move.To], err
 }
 
 // findOwner deals with a slot that neither side claims. If a third node claims

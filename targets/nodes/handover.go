@@ -108,6 +108,9 @@ func (m *mover) announce(ctx context.Context, moves []targets.Move) (failed int,
 	if failed, err := tell(m.nodes[moves[0].From]); err != nil {
 		return failed, err
 	}
+	if m.guard.mayBeMarked(moves[0].Slot) { // gossip clears the mark at the others, and our command would not
+		return 0, nil
+	}
 	return 0, fanout.Each(ctx, m.others(moves[0]), fanout.NoTimeout, func(_ context.Context, _ int, n node) error {
 		_, err := tell(n)
 		return err
@@ -142,8 +145,8 @@ func (n node) isReplica(ctx context.Context) bool {
 //     another node, it becomes a replica of that node (cluster-allow-replica-migration), and so do
 //     its own replicas. A node that has already given up the slot has none to lose.
 //   - The destination may have marked the slots (marks.go), so the source's last claims must arrive
-//     before it takes them. Such a source stays a primary in any case: as a replica, it would
-//     leave the slots without an owner at all nodes.
+//     before it takes them. If they are its last, it stays a primary in any case: as a replica, it
+//     would leave the slots without an owner at all nodes.
 //
 // If the destination does not take the slots, the caller must call undo, which
 // returns them to the node.

@@ -60,6 +60,11 @@ func busTraitsOf(ctx context.Context, nodes []node, moves []targets.Move) (map[i
 // clearMarks makes the source of a pair broadcast all of its slots but one. That clears their marks
 // at all servers, and marks the omitted one, which it returns. moves are those of all pairs.
 //
+// A marked slot that moves is unserved for a moment (mover.release), so one that stays is omitted if
+// possible. But its mark lasts, also at the source's replicas. A replica that takes over would then
+// lose the slot and its keys to the last claim of its old primary. So a source with replicas omits the
+// first slot that moves, whose mark goes when they hear of its new owner.
+//
 // The source must be of a release that keeps marks. A later one may broadcast only after the
 // transaction, when the slot is no longer omitted.
 func (g *busGuard) clearMarks(ctx context.Context, pair Batch, moves []targets.Move) (omitted slot.Slot, err error) {
@@ -77,30 +82,46 @@ func (g *busGuard) clearMarks(ctx context.Context, pair Batch, moves []targets.M
 	if failed, err := checkUnmoved(source, view, own, ""); err != nil {
 		return 0, fmt.Errorf("slot %d: %w", own[failed].Slot, err)
 	}
-	omitted, stays := slotToOmit(view, own)
-	if !stays {
+	omitted, found := idleSlot(view, own, source.shardChannelSlots(ctx))
+	retaken := own[0]
+	if !found || slices.ContainsFunc(view.Replicas, func(r Replica) bool { return r.Of == source.ID }) {
+		if len(own) == 1 {
+			return 0, errMarksStay
+		}
+		omitted, retaken = own[0].Slot, own[1]
 		g.marked[omitted] = true
+		g.urgent[omitted] = true
 	}
-	if own[0].Slot == omitted { // no other slot moves
-		return omitted, nil
-	}
-	return omitted, source.transact(ctx, broadcastWithout(omitted, own[0].Slot, source.ID, g.nodes[own[0].To].ID))
+	return omitted, source.transact(ctx, broadcastWithout(omitted, retaken.Slot, source.ID, g.nodes[retaken.To].ID))
 }
 
-// slotToOmit returns a closed slot of a source that stays there, or else the last one that moves.
-// Of those that stay it takes the highest, since tools move the lowest first.
-func slotToOmit(source View, moves []targets.Move) (_ slot.Slot, stays bool) {
+// idleSlot returns a closed slot of a source that does not move and has no subscribers. It takes the
+// highest, since tools move the lowest first.
+func idleSlot(source View, moves []targets.Move, subscribed map[slot.Slot]bool) (_ slot.Slot, found bool) {
 	var moving [slot.DefaultCount]bool
 	for _, move := range moves {
 		moving[move.Slot] = true
 	}
 	own, _ := source.Primary(source.Myself)
 	for _, s := range slices.Backward(slices.Collect(slot.In(own.Owned))) {
-		if _, open := source.Open[s]; !open && !moving[s] {
+		if _, open := source.Open[s]; !open && !moving[s] && !subscribed[s] {
 			return s, true
 		}
 	}
-	return moves[len(moves)-1].Slot, false
+	return 0, false
+}
+
+// shardChannelSlots returns the slots in which clients of a node have subscribed to a shard channel,
+// as far as the user may know that.
+func (n node) shardChannelSlots(ctx context.Context) map[slot.Slot]bool {
+	slots := map[slot.Slot]bool{}
+	if answers, err := n.pipeline(ctx, CallTimeout, [][]any{{"PUBSUB", "SHARDCHANNELS"}}); err == nil {
+		channels, _ := answers[0].StringSlice()
+		for _, channel := range channels {
+			slots[slot.Of([]byte(channel))] = true
+		}
+	}
+	return slots
 }
 
 // broadcastWithout returns a transaction in which a node broadcasts its slots without one. A node
@@ -121,7 +142,8 @@ func broadcastWithout(omitted, retaken slot.Slot, id, anyPeer string) [][]any {
 // ownerCheck returns a command that makes a node refuse a transaction unless it serves a slot.
 func ownerCheck(s slot.Slot) []any { return []any{"EXISTS", "slotbench:{" + SlotTags()[s] + "}:probe"} }
 
-// missingToClearMarks returns the ACL rules that the user lacks for clearMarks at a node.
+// missingToClearMarks returns the ACL rules for commands that the user lacks for clearMarks at a node.
+// For a user who may not read the key of ownerCheck, the marks stay.
 func (n node) missingToClearMarks(ctx context.Context) ([]string, error) {
 	traits, err := n.busTraits(ctx)
 	if err != nil || !traits.keepsMarks {
@@ -138,25 +160,30 @@ func (n node) missingToClearMarks(ctx context.Context) ([]string, error) {
 		}
 	}
 	answers, err = n.queueAndDiscard(ctx, [][]any{ownerCheck(0), {"CLUSTER", "DELSLOTS", "none"}, {"CLUSTER", "ADDSLOTS", "none"}})
-	if err != nil {
-		return nil, err
-	}
-	if missingRule(answers[0]) == AllKeys {
-		rules = append(rules, "~slotbench:*")
-	}
-	return append(rules, commandRules(answers)...), nil
+	return append(rules, commandRules(answers)...), err
 }
 
-// transact carries out commands between MULTI and EXEC, or none of them.
+// errMarksStay means that a source has not broadcast its slots, and is unchanged. That may have had
+// no use, or it has refused the transaction. Redis 7.0 refuses all while it is above maxmemory.
+var errMarksStay = errors.New("the marks cannot be cleared")
+
+// transact carries out commands between MULTI and EXEC. If the node runs none, it returns errMarksStay.
 func (n node) transact(ctx context.Context, commands [][]any) error {
 	n = n.pinned()
 	defer n.client.Close()
-	if _, err := n.do(ctx, "MULTI"); err != nil { // alone, or a refusal would let the commands run one by one
+	_, err := n.do(ctx, "MULTI") // alone, or a refusal would let the commands run one by one
+	if IsErrorReply(err) {
+		return errMarksStay
+	}
+	if err != nil {
 		return err
 	}
 	answers, err := n.pipeline(ctx, CallTimeout, append(commands, []any{"EXEC"}))
 	if err != nil {
 		return err
+	}
+	if redisclient.HasCode(answers[len(commands)].Err(), "EXECABORT") {
+		return errMarksStay
 	}
 	err = redisclient.Batch(answers).Err()
 	results, _ := answers[len(commands)].Slice()

@@ -88,6 +88,8 @@ type Nodes struct {
 	silentAt        sync.Map // by a server's id, when it did not answer a bus
 	protectedPairs  sync.Map // a protectedPair, by the ids of source and destination
 	arrivals        arrivals
+	tell            atomic.Pointer[func(string)] // see TellOfWaits
+	toldOfPings     sync.Once
 
 	options   Options
 	replicaOf string                    // see ReplicaOf
@@ -116,6 +118,16 @@ type node struct {
 	err     error // returned for every request, because the node does not exist or was removed
 
 	unreplicated bool // a mover has found no replica of it
+}
+
+// TellOfWaits sets the function that tells the user why a step takes long.
+func (n *Nodes) TellOfWaits(tell func(text string)) { n.tell.Store(&tell) }
+
+// Tell passes a text to the function of TellOfWaits, if there is one.
+func (n *Nodes) Tell(text string) {
+	if tell := n.tell.Load(); tell != nil && *tell != nil {
+		(*tell)(text)
+	}
 }
 
 // New returns Nodes with the given primaries, in the same order. It does not

@@ -104,5 +104,5 @@ func (c *cluster) RecallElections(stood map[string]time.Time) {
 	}
 }
 
-// TellOfWaits makes promotions call tell before they wait for the end of a back-off.
-func (c *cluster) TellOfWaits(tell func(text string)) { c.tell.Store(&tell) }
+// TellOfWaits makes promotions call tell before they wait for the end of a back-off, and moves before they wait for pings.
+func (c *cluster) TellOfWaits(tell func(text string)) { c.Nodes.TellOfWaits(tell) }

@@ -40,6 +40,11 @@ func failOverAmidGroups(r rig, victim int) {
 		slots = append(slots, i, 16000+i)
 	}
 	fill(r, clusterClient(r.T, r.c), slots, keys)
+	// On Redis 7.0, the first slot that leaves a source with replicas moves alone.
+	_, err := r.c.Migrate(ctx, []targets.Move{
+		{Slot: 100, From: 0, To: 1}, {Slot: 101, From: 0, To: 1}, {Slot: 15000, From: 2, To: 1}, {Slot: 15001, From: 2, To: 1},
+	}, targets.Migration{})
+	r.must(err)
 
 	var mu sync.Mutex
 	batches := map[context.Context]int{} // each source has its own context

@@ -138,8 +138,8 @@ func (p *promotion) send(ctx context.Context, command []any) error {
 	switch {
 	case !isForced(command):
 		p.holding++
-		if tell := p.cluster.tell.Load(); tell != nil && p.holding > 1 {
-			(*tell)(fmt.Sprintf("the failover has timed out; attempt %d of %d holds the writes again", p.holding, maxHoldingOrders))
+		if p.holding > 1 {
+			p.cluster.Nodes.Tell(fmt.Sprintf("the failover has timed out; attempt %d of %d holds the writes again", p.holding, maxHoldingOrders))
 		}
 		p.deadline = p.deadline.Add(lasts - usualOrderLasts)
 	case p.onForce != nil:
@@ -179,13 +179,11 @@ func (p *promotion) checkBackoff(ctx context.Context) error {
 	p.backoffs++
 	p.waitsFor = until
 	p.deadline = p.deadline.Add(wait)
-	if tell := p.cluster.tell.Load(); tell != nil {
-		text := product.BackoffText(p.to.Addr(), wait)
-		if !p.order.ends.IsZero() {
-			text = "the failover has timed out; " + text
-		}
-		(*tell)(text)
+	text := product.BackoffText(p.to.Addr(), wait)
+	if !p.order.ends.IsZero() {
+		text = "the failover has timed out; " + text
 	}
+	p.cluster.Nodes.Tell(text)
 	return waiting
 }
 

@@ -82,7 +82,7 @@ func (c *candidate) promote(t *testing.T) error {
 		return nil
 	}
 	var told []string
-	p.cluster.tell.Store(new(func(text string) { told = append(told, text) }))
+	p.cluster.TellOfWaits(func(text string) { told = append(told, text) })
 	err := p.run(t.Context())
 	if again := strings.Count(fmt.Sprint(told), "holds the writes again"); again != max(0, p.holding-1) {
 		t.Errorf("%d orders held writes, and the user was told %q", p.holding, told)

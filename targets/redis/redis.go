@@ -13,7 +13,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -39,8 +38,7 @@ type cluster struct {
 	failovers        []handover      // failovers of an attached cluster, which Close must reverse
 	launchedReplicas []nodes.Replica // in the order of their launch, each with its first primary
 
-	forced sync.Map                     // the numbers of the nodes whose last failover was forced
-	tell   atomic.Pointer[func(string)] // see TellOfWaits
+	forced sync.Map // the numbers of the nodes whose last failover was forced
 }
 
 var (

@@ -157,7 +157,7 @@ func TestMissingPermissionIsNamed(t *testing.T) {
 			}
 		}
 	}
-	everywhere("ACL", "SETUSER", "mover", "on", ">secret", "~slotbench:*", "+@all")
+	everywhere("ACL", "SETUSER", "mover", "on", ">secret", "~slotbench:*", "&slotbench:*", "+@all")
 	c, err := redis.Attach(ctx, "redis://mover:secret@"+launched.Access().Addrs[0], redis.AttachOptions{})
 	if err != nil {
 		t.Fatal(err)

@@ -78,8 +78,8 @@ func (m missingRights) rules(strategy targets.Strategy, emptiesNode bool) []stri
 	return rules
 }
 
-// otherRules returns the rules for reading the cluster and for the lock, except those that
-// the user is known to have.
+// otherRules returns the rules for reading the cluster, for the lock and for the cluster bus,
+// except those that the user is known to have.
 func (o *round) otherRules(ctx context.Context, options redisclient.Options) []string {
 	client := redisclient.New(options)
 	defer client.Close()
@@ -91,6 +91,9 @@ func (o *round) otherRules(ctx context.Context, options redisclient.Options) []s
 	})
 	if redisclient.HasCode(client.Do(ctx, write...).Err(), "NOPERM") {
 		rules = append(rules, nodes.AllKeys)
+	}
+	if o.Strategy != targets.Atomic {
+		rules = append(rules, nodes.MissingForEchoes(ctx, client)...)
 	}
 	if o.ReadsRequests { // MONITOR and PSYNC have no harmless test
 		rules = append(rules, "+monitor")
