@@ -190,11 +190,11 @@ func (c *copying) explainNetworkError(ctx context.Context, from Source, err erro
 			}
 		}
 	}
-	why := ""
-	if len(texts) > 0 {
-		why = ": " + strings.Join(texts, ", ")
+	if len(texts) == 0 { // a server that holds its writes answers INFO
+		return fmt.Errorf("%w. The copy is not complete. Start the same command again when all slots are served. "+
+			"If the target was the source of a --switch, it is still paused: first send it CLIENT UNPAUSE", err)
 	}
-	return fmt.Errorf("%w. The copy is not complete%s. Start the same command again when all slots are served", err, why)
+	return fmt.Errorf("%w. The copy is not complete: %s. Start the same command again when all slots are served", err, strings.Join(texts, ", "))
 }
 
 // checkServed returns an error if a wanted slot is not served by any node of

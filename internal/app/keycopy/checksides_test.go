@@ -301,3 +301,13 @@ func TestKeysOfRuns(t *testing.T) {
 		t.Errorf("after the run: got %+v, want 1 key and no warnings", s)
 	}
 }
+
+// A copy back to the source of a switch meets a server that answers reads, and holds each write.
+func TestTimeoutAtAPausedTarget(t *testing.T) {
+	t.Parallel()
+	target := start(t)
+	target.Text("CLIENT", "PAUSE", "600000", "WRITE")
+	defer target.Text("CLIENT", "UNPAUSE")
+	c := &copying{to: &route{all: target.nodes()}}
+	wantError(t, c.explainNetworkError(t.Context(), nil, context.DeadlineExceeded), "first send it CLIENT UNPAUSE")
+}
