@@ -299,9 +299,12 @@ func (b *bus) listen(ctx context.Context, s *busServer, awaited map[string]bool)
 	return nil
 }
 
-// awaitPings does for a user without echoes what awaitEchoes does. It waits until a ping that is
-// sent over each link from now on has been answered, which takes seconds.
-func (b *bus) awaitPings(ctx context.Context, links []link) error {
+// awaitPingsWithoutEchoes does what awaitEchoes could not do if it has set b.noEchoes. It waits until
+// a ping that is sent over each link from now on has been answered, which takes seconds.
+func (b *bus) awaitPingsWithoutEchoes(ctx context.Context, links []link) error {
+	if !b.noEchoes || len(links) == 0 {
+		return nil
+	}
 	if err := b.look(ctx); err != nil {
 		return err
 	}

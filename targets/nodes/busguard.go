@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,7 +41,6 @@ type busGuard struct {
 
 	leader int                // a destination that has the highest epoch and will not raise it, or -1
 	marked map[slot.Slot]bool // slots whose marks could not be cleared; see mover.release
-	urgent map[slot.Slot]bool // those of them that are marked at their source's replicas until they move
 	// drained holds, by source and destination, the source's slots at a time before which all
 	// its messages have arrived. It lists only sources that broadcast nothing until they take a slot.
 	drained map[[2]int][]slot.Range
@@ -59,7 +57,7 @@ func (n *Nodes) newBusGuard(ctx context.Context, nodes []node, destination int, 
 	}
 	g := &busGuard{
 		all: n, nodes: nodes, traits: traits, leader: -1,
-		marked: map[slot.Slot]bool{}, urgent: map[slot.Slot]bool{}, drained: map[[2]int][]slot.Range{},
+		marked: map[slot.Slot]bool{}, drained: map[[2]int][]slot.Range{},
 	}
 	if own := info.Int("cluster_my_epoch"); own > 0 && own == info.Int("cluster_current_epoch") {
 		g.leader = destination
@@ -210,10 +208,9 @@ func (g *busGuard) exposedPairs(ctx context.Context, moves []targets.Move) (expo
 
 func (g *busGuard) idsOf(b Batch) [2]string { return [2]string{g.nodes[b.From].ID, g.nodes[b.To].ID} }
 
-// protect does what quieten has left to do for exposed pairs: it clears their marks, and waits
-// until the destinations have read all that the sources have sent.
+// protect does what quieten has left to do for exposed pairs: it waits until the destinations have
+// read all that the sources have sent, and clears their marks.
 func (g *busGuard) protect(ctx context.Context, b *bus, exposed []exposedPair, moves []targets.Move, mayClear bool) error {
-	omitted := map[int][]slot.Range{} // by source, if its marks are cleared
 	var links []link
 	for _, pair := range exposed {
 		from, to := g.traits[pair.From], g.traits[pair.To]
@@ -225,39 +222,33 @@ func (g *busGuard) protect(ctx context.Context, b *bus, exposed []exposedPair, m
 		}
 		links = append(links, link{b.server(g.nodes[pair.From].ID), b.server(g.nodes[pair.To].ID)})
 	}
-	for _, pair := range exposed {
-		if omitted[pair.From] != nil || !mayClear || !g.traits[pair.From].keepsMarks || !g.traits[pair.To].keepsMarks {
-			continue
-		}
-		switch s, err := g.clearMarks(ctx, pair.Batch, moves); {
-		case err == nil:
-			omitted[pair.From] = []slot.Range{{First: s, Last: s}}
-		case !errors.Is(err, errMarksStay):
-			return err
-		}
-	}
-	if len(omitted) > 0 {
-		if err := cmp.Or(b.awaitEchoes(ctx, links), b.look(ctx)); err != nil {
-			return err
-		}
-	}
-	if b.noEchoes && len(links) > 0 {
-		if err := b.awaitPings(ctx, links); err != nil {
-			return err
-		}
+	if err := b.awaitPingsWithoutEchoes(ctx, links); err != nil {
+		return err
 	}
 	for _, pair := range exposed {
-		if g.traits[pair.From].keepsMarks {
+		from, to := g.traits[pair.From], g.traits[pair.To]
+		if from.keepsMarks {
 			g.drained[[2]int{pair.From, pair.To}] = pair.owned
 		}
-		if g.traits[pair.To].keepsMarks && omitted[pair.From] == nil {
+		var marked []slot.Range
+		var err error
+		switch {
+		case to.keepsMarks && from.keepsMarks && mayClear:
+			marked, err = g.clearMarks(ctx, b, pair.Batch, moves)
+		case to.keepsMarks:
+			err = errMarksStay
+		}
+		switch {
+		case errors.Is(err, errMarksStay):
 			for _, move := range pair.Moves {
 				g.marked[move.Slot] = true
 			}
-			continue
+		case err != nil:
+			return err
+		default:
+			epoch := b.server(g.nodes[pair.From].ID).view.OwnEpoch()
+			g.all.protectedPairs.Store(g.idsOf(pair.Batch), protectedPair{epoch, pair.owned, marked})
 		}
-		epoch := b.server(g.nodes[pair.From].ID).view.OwnEpoch()
-		g.all.protectedPairs.Store(g.idsOf(pair.Batch), protectedPair{epoch, pair.owned, omitted[pair.From]})
 	}
 	return nil
 }
@@ -280,15 +271,6 @@ func (g *busGuard) beginPair(ctx context.Context, move targets.Move, earlier []t
 		}
 	}
 	return awaitEpochs(ctx, g.nodes, move)
-}
-
-// inOrder returns moves with the urgent ones first, so that an interruption leaves no mark at a replica.
-func (g *busGuard) inOrder(moves []targets.Move) []targets.Move {
-	if g == nil {
-		return moves
-	}
-	urgent := lists.Where(moves, func(m targets.Move) bool { return g.urgent[m.Slot] })
-	return append(urgent, lists.Where(moves, func(m targets.Move) bool { return !g.urgent[m.Slot] })...)
 }
 
 // mayBeMarked reports whether the destination of a slot may have marked it.
@@ -316,10 +298,10 @@ func (g *busGuard) awaitClaims(ctx context.Context, move targets.Move) error {
 	if err := b.awaitAnswers(ctx, links); err != nil {
 		return err
 	}
-	if err := b.awaitEchoes(ctx, links); err != nil || !b.noEchoes {
+	if err := b.awaitEchoes(ctx, links); err != nil {
 		return err
 	}
-	return b.awaitPings(ctx, links)
+	return b.awaitPingsWithoutEchoes(ctx, links)
 }
 
 // ownsNoMoreThan reports whether all slots of the node that returned view are among some slots.

@@ -19,7 +19,7 @@ import (
 // keysPerSlot is the number of keys that fillSlots writes.
 const keysPerSlot = 5
 
-// lateCluster is a real cluster of three primaries. What node 0 sends to node 1 over its own link
+// lateCluster is a real cluster of primaries. What node 0 sends to node 1 over its own link
 // of the cluster bus can be held back.
 type lateCluster struct {
 	*Nodes
@@ -45,7 +45,7 @@ func startLateCluster(t *testing.T, s *peer.Server, slots ...string) *lateCluste
 	announced := slot.NodeAt(c.link.Addr()).Port
 	c.conns[1].Text("CONFIG", "SET", "cluster-announce-bus-port", strconv.Itoa(announced))
 	testkit.Until(t, "the others use the proxy", func() bool {
-		return c.viewAt(0).Statuses[c.ids[1]].BusPort == announced && c.viewAt(2).Statuses[c.ids[1]].BusPort == announced
+		return c.viewAt(0).Statuses[c.ids[1]].BusPort == announced && c.viewAt(len(slots) - 1).Statuses[c.ids[1]].BusPort == announced
 	})
 	c.awaitBus()
 	return c
@@ -123,7 +123,9 @@ func TestMarkedSlotsSurviveALateClaim(t *testing.T) {
 	}{
 		"some slots of a node": {[]string{"0-99", "100-199", "200-16383"}, migrate},
 		"all slots of a node":  {[]string{"0-1", "2-199", "200-16383"}, migrate},
-		"the omitted slot":     {[]string{"0-1", "2-199", "200-16383"}, migrateBackwards},
+		"two primaries":        {[]string{"0-99", "100-16383"}, migrate},
+		"the omitted slot":     {[]string{"0-1", "2-16383"}, migrate},
+		"the retaken slot":     {[]string{"0-1", "2-199", "200-16383"}, migrateBackwards},
 		"a full source":        {[]string{"0-99", "100-199", "200-16383"}, migrateFull},
 		"an unfinished move":   {[]string{"0-99", "100-199", "200-16383"}, repair},
 	} {
@@ -161,23 +163,67 @@ func TestMarkedSlotsSurviveALateClaim(t *testing.T) {
 
 // A replica keeps its marks when it takes over. So if a move has left one on a slot of its primary,
 // the last claim of that primary wins the slot, and the replica deletes the keys.
-func TestFailoverAfterAMoveKeepsAllSlots(t *testing.T) {
+func TestFailoverKeepsAllSlots(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	c := startLateCluster(t, peer.Redis7, "0-99", "", "100-16383")
-	c.conns[1].Text("CLUSTER", "REPLICATE", c.ids[0])
-	testkit.Until(t, "the primaries know the replica", func() bool { return len(c.viewAt(0).Replicas) == 1 && len(c.viewAt(2).Replicas) == 1 })
-	if _, err := c.Migrate(testkit.Context(t), movesOf(0, 2, 0, 1), targets.Migration{}); err != nil {
-		t.Fatal(err)
+	migrate := func(c *lateCluster) error {
+		_, err := c.Migrate(testkit.Context(c.t), movesOf(0, 2, 0, 1), targets.Migration{})
+		return err
 	}
-	c.awaitBus()
-	c.link.Freeze()
-	testkit.Until(t, "the primary has sent a ping", func() bool { return c.viewAt(0).Statuses[c.ids[1]].PingSent != 0 })
-	c.conns[1].Text("CLUSTER", "FAILOVER", "TAKEOVER")
-	c.link.Thaw()
-	c.awaitBus()
-	if own, _ := c.viewAt(1).Primary(c.ids[1]); slot.Text(own.Owned) != "2-99" {
-		t.Errorf("the replica has taken over the slots %s, want 2-99", slot.Text(own.Owned))
+	stopBeforeTheFirstSlot := func(c *lateCluster) error {
+		moves := movesOf(0, 2, 0, 1)
+		traits, err := busTraitsOf(c.t.Context(), c.all(), moves)
+		if err == nil {
+			_, err = c.guardMoves(testkit.Context(c.t), c.all(), moves, traits)
+		}
+		return err
+	}
+	two, three := []string{"0-99", "", "100-16383"}, []string{"0-99", "", "100-199", "200-16383"}
+	for name, test := range map[string]struct {
+		slots []string
+		move  func(*lateCluster) error
+		want  string
+	}{
+		"two primaries":            {two, migrate, "2-99"},
+		"two primaries, stopped":   {two, stopBeforeTheFirstSlot, "0-99"},
+		"three primaries":          {three, migrate, "2-99"},
+		"three primaries, stopped": {three, stopBeforeTheFirstSlot, "0-99"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := startLateCluster(t, peer.Redis7, test.slots...)
+			c.conns[1].Text("CLUSTER", "REPLICATE", c.ids[0])
+			for i := range test.slots {
+				testkit.Until(t, "all know the replica", func() bool { return len(c.viewAt(i).Replicas) == 1 })
+			}
+			if err := test.move(c); err != nil {
+				t.Fatal(err)
+			}
+			c.awaitBus()
+			c.link.Freeze()
+			testkit.Until(t, "the primary has sent a ping", func() bool { return c.viewAt(0).Statuses[c.ids[1]].PingSent != 0 })
+			c.conns[1].Text("CLUSTER", "FAILOVER", "TAKEOVER")
+			c.link.Thaw()
+			c.awaitBus()
+			if own, _ := c.viewAt(1).Primary(c.ids[1]); slot.Text(own.Owned) != test.want {
+				t.Errorf("the replica has taken over the slots %s, want %s", slot.Text(own.Owned), test.want)
+			}
+		})
+	}
+}
+
+// A third primary lets even the last slots of a node move without a moment in which nobody serves them.
+func TestThirdPrimaryKeepsSlotsServed(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	c := startLateCluster(t, peer.Redis7, "0-1", "2-199", "200-16383")
+	c.onCommand(func(name string) {
+		if isReleased(c) {
+			t.Errorf("at %s, no node serves slot 1", name)
+		}
+	})
+	if _, err := c.Migrate(testkit.Context(t), movesOf(0, 1, 1, 0), targets.Migration{}); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -193,13 +239,13 @@ func isReleased(c *lateCluster) bool {
 func TestMarkedSlotWaitsForNoEcho(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	c := startLateCluster(t, peer.Redis7, "0-1", "2-199", "200-16383")
+	c := startLateCluster(t, peer.Redis7, "0-1", "2-16383")
 	c.onCommand(func(name string) {
 		if name == "PUBLISH" && isReleased(c) {
 			t.Error("the mover has sent an echo while slot 1 was unserved")
 		}
 	})
-	if _, err := c.Migrate(testkit.Context(t), movesOf(0, 1, 1, 0), targets.Migration{}); err != nil {
+	if _, err := c.Migrate(testkit.Context(t), movesOf(0, 1, 0, 1), targets.Migration{}); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,12 +1,15 @@
 package nodes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 
+	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -57,42 +60,115 @@ func busTraitsOf(ctx context.Context, nodes []node, moves []targets.Move) (map[i
 	return traits, nil
 }
 
-// clearMarks makes the source of a pair broadcast all of its slots but one. That clears their marks
-// at all servers, and marks the omitted one, which it returns. moves are those of all pairs.
+// clearMarks clears the marks that the destination of a pair has on the source's slots, or returns
+// errMarksStay. It may set a new one, which it returns. moves are those of all pairs.
 //
-// A marked slot that moves is unserved for a moment (mover.release), so one that stays is omitted if
-// possible. But its mark lasts, also at the source's replicas. A replica that takes over would then
-// lose the slot and its keys to the last claim of its old primary. So a source with replicas omits the
-// first slot that moves, whose mark goes when they hear of its new owner.
+// The source must broadcast other slots than the destination expects. If it omits one, it marks
+// that one at all servers. A replica that took over would lose the slot and its keys to the last
+// claim of its old primary. So if there is a third primary, the destination is misled instead, which
+// leaves no mark. And of only two primaries, one that has replicas omits nothing.
 //
 // The source must be of a release that keeps marks. A later one may broadcast only after the
 // transaction, when the slot is no longer omitted.
-func (g *busGuard) clearMarks(ctx context.Context, pair Batch, moves []targets.Move) (omitted slot.Slot, err error) {
+func (g *busGuard) clearMarks(ctx context.Context, b *bus, pair Batch, moves []targets.Move) (marked []slot.Range, err error) {
 	source := g.nodes[pair.From]
 	if err := awaitEpochs(ctx, g.nodes, targets.Move{From: pair.From, To: pair.From}); err != nil { // its epoch is about to rise
-		return 0, err
+		return nil, err
 	}
 	view, atOnce := g.all.plainMover(g.nodes, targets.Migration{}).awaitOthers(ctx, pair.Moves)
 	if !atOnce {
 		if view, err = source.view(ctx); err != nil {
-			return 0, err
+			return nil, err
 		}
 	}
-	own := slices.DeleteFunc(slices.Clone(moves), func(m targets.Move) bool { return m.From != pair.From })
+	own := lists.Where(moves, func(m targets.Move) bool { return m.From == pair.From })
 	if failed, err := checkUnmoved(source, view, own, ""); err != nil {
-		return 0, fmt.Errorf("slot %d: %w", own[failed].Slot, err)
+		return nil, fmt.Errorf("slot %d: %w", own[failed].Slot, err)
 	}
-	omitted, found := idleSlot(view, own, source.shardChannelSlots(ctx))
-	retaken := own[0]
-	if !found || slices.ContainsFunc(view.Replicas, func(r Replica) bool { return r.Of == source.ID }) {
-		if len(own) == 1 {
-			return 0, errMarksStay
+	switch {
+	case len(view.Primaries) > 2:
+		return nil, g.misleadDestination(ctx, b, pair.Moves[0])
+	case slices.ContainsFunc(view.Replicas, func(r Replica) bool { return r.Of == source.ID }):
+		return nil, errMarksStay
+	}
+	return g.omitSlot(ctx, b, view, own)
+}
+
+// misleadDestination tells the destination of a move that its slot belongs to a third primary, and lets
+// the source broadcast the truth. A client that believes the destination meanwhile is redirected
+// once more. If we end half way, the next pings of both set the destination right.
+func (g *busGuard) misleadDestination(ctx context.Context, b *bus, move targets.Move) error {
+	if err := b.look(ctx); err != nil {
+		return err
+	}
+	source, destination := b.server(g.nodes[move.From].ID), b.server(g.nodes[move.To].ID)
+	third := settledThird(b, source, destination)
+	if _, open := destination.view.Open[move.Slot]; third == nil || open || destination.view.Owner(move.Slot) != source.ID {
+		return errMarksStay
+	}
+	if err := destination.setSlot(ctx, move.Slot, "NODE", third.ID); err != nil {
+		return err
+	}
+	if err := source.transact(ctx, broadcast(move.Slot, source.ID, destination.ID)); err != nil {
+		_ = destination.setSlot(context.WithoutCancel(ctx), move.Slot, "NODE", source.ID) // or else the pings do that
+		return err
+	}
+	if err := b.look(ctx); err != nil {
+		return err
+	}
+	return b.until(ctx, busLimit, func() error {
+		for _, l := range b.linksFrom([]string{source.ID}) { // the next source must not raise its epoch to the same
+			isMisled := l.to == destination && l.to.view.Owner(move.Slot) != source.ID
+			if isMisled || l.to.view.Statuses[source.ID].Epoch < source.view.OwnEpoch() {
+				return fmt.Errorf("%s has not heard the broadcast of %s over the cluster bus", l.to.Addr(), source.Addr())
+			}
 		}
-		omitted, retaken = own[0].Slot, own[1]
-		g.marked[omitted] = true
-		g.urgent[omitted] = true
+		return nil
+	})
+}
+
+// settledThird returns a primary that the destination may name as the owner of a slot of the source, or nil.
+//
+// The destination will pass that on to the source and its replicas, who ignore it only if they know the
+// primary's epoch already. So all servers must know it, and no other primary may share it, since one of the two would raise it.
+func settledThird(b *bus, source, destination *busServer) *busServer {
+	for _, third := range b.servers {
+		if third == source || third == destination || !(link{third, destination}).matters() {
+			continue
+		}
+		epoch := third.view.OwnEpoch()
+		_, isPrimary := destination.view.Primary(third.ID)
+		isUnknown := slices.ContainsFunc(b.servers, func(s *busServer) bool { return !s.silent && s.view.Statuses[third.ID].Epoch != epoch })
+		isShared := slices.ContainsFunc(third.view.Primaries, func(p clusternodes.Primary) bool {
+			return p.ID != third.ID && third.view.Statuses[p.ID].Epoch == epoch
+		})
+		if isPrimary && !isUnknown && !isShared {
+			return third
+		}
 	}
-	return omitted, source.transact(ctx, broadcastWithout(omitted, retaken.Slot, source.ID, g.nodes[retaken.To].ID))
+	return nil
+}
+
+// omitSlot makes a source broadcast all of its slots but one, which it returns. A marked slot
+// that moves is unserved for a moment (mover.release), so one that stays is omitted if possible.
+func (g *busGuard) omitSlot(ctx context.Context, b *bus, view View, moves []targets.Move) ([]slot.Range, error) {
+	source, destination := b.server(g.nodes[moves[0].From].ID), b.server(g.nodes[moves[0].To].ID)
+	omitted, found := idleSlot(view, moves, source.shardChannelSlots(ctx))
+	if !found {
+		if len(moves) == 1 {
+			return nil, errMarksStay
+		}
+		omitted = moves[len(moves)-1].Slot
+		g.marked[omitted] = true
+	}
+	if err := source.transact(ctx, broadcastWithout(omitted, moves[0].Slot, source.ID, destination.ID)); err != nil {
+		return nil, err
+	}
+	links := []link{{source, destination}}
+	if err := b.awaitEchoes(ctx, links); err != nil {
+		return nil, err
+	}
+	return []slot.Range{{First: omitted, Last: omitted}}, cmp.Or(b.awaitPingsWithoutEchoes(ctx, links), b.look(ctx))
 }
 
 // idleSlot returns a closed slot of a source that does not move and has no subscribers. It takes the
@@ -124,11 +200,21 @@ func (n node) shardChannelSlots(ctx context.Context) map[slot.Slot]bool {
 	return slots
 }
 
-// broadcastWithout returns a transaction in which a node broadcasts its slots without one. A node
-// broadcasts only when it takes a slot that it imports, so it gives up a second slot and takes it again.
+// broadcast returns a transaction in which a node broadcasts its slots. A node does that only when it
+// takes a slot that it imports, so it gives one up and takes it again.
 //
 // The keys stay in place, and no request runs in between. But the node's epoch rises, and the
-// subscribers of shard channels in the two slots have to subscribe again.
+// subscribers of shard channels in that slot have to subscribe again.
+func broadcast(retaken slot.Slot, id, anyPeer string) [][]any {
+	return [][]any{
+		ownerCheck(retaken),
+		{"CLUSTER", "DELSLOTS", int(retaken)},
+		{"CLUSTER", "SETSLOT", int(retaken), "IMPORTING", anyPeer},
+		{"CLUSTER", "SETSLOT", int(retaken), "NODE", id},
+	}
+}
+
+// broadcastWithout returns such a transaction in which the node omits a slot, with the same effects on that one.
 func broadcastWithout(omitted, retaken slot.Slot, id, anyPeer string) [][]any {
 	return [][]any{
 		ownerCheck(omitted),

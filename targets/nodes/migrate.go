@@ -61,7 +61,7 @@ func (n *Nodes) migrateKeyByKey(ctx context.Context, moves []targets.Move, how t
 	if m.guard, err = n.guardMoves(ctx, m.nodes, moves, a.onBus); err != nil {
 		return nil, err
 	}
-	work := lanesOf(m.guard.inOrder(moves), how.Parallel)
+	work := lanesOf(moves, how.Parallel)
 	m.shared.turns = make(chan struct{}, m.lanesAtOnce(len(work)))
 	lanes := lists.Map(work, func([]targets.Move) *mover { return m.newLane() })
 	err = runLanes(ctx, len(lanes), func(ctx context.Context, i int) error { return lanes[i].moveLane(ctx, work[i]) })
