@@ -43,7 +43,8 @@ type unfinished struct {
 	*movingSlot
 	source, destination string // ids of the primaries between which it began
 
-	reopened [2]string // ids of the primaries for which reopen has last looked at it
+	reopened   [2]string       // ids of the primaries for which reopen has last looked at it
+	handedOver []targets.Moved // the move that finishMove has made, if any
 
 	steps int   // that have succeeded
 	over  bool  // it has ended, or was given up
@@ -246,7 +247,9 @@ func (m *mover) finishMove(ctx context.Context, u *unfinished, move targets.Move
 		return err
 	}
 	clear(m.runIDs) // a restart before this attempt does not matter to it
-	_, err = m.handOver(ctx, again)
+	if _, err = m.handOver(ctx, again); err == nil {
+		u.handedOver = []targets.Moved{{Move: move}}
+	}
 	return err
 }
 
@@ -349,7 +352,15 @@ func (n *Nodes) CloseSlots(ctx context.Context, open []Transit, mayEvict bool) e
 		}
 	}
 	lostBefore := n.CheckArrivals(ctx) // closing would give such slots an owner again
-	return errors.Join(lostBefore, m.close(ctx, all, func() {}), n.CheckArrivals(ctx), m.intakes.evictions(ctx), m.overwrites())
+	err := m.close(ctx, all, func() {})
+	if err == nil { // the caller may read the owners from any server next
+		var moved []targets.Moved
+		for _, u := range all {
+			moved = append(moved, u.handedOver...)
+		}
+		err = m.guard.awaitHeard(ctx, moved)
+	}
+	return errors.Join(lostBefore, err, n.CheckArrivals(ctx), m.intakes.evictions(ctx), m.overwrites())
 }
 
 // closeLanes ends the moves that lanes have left open after a failure, and adds the outcome
