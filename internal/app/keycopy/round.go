@@ -108,10 +108,9 @@ func (f *follower) refuseOwn(ctx context.Context, gone [][]byte) (conflict error
 	err := f.c.lookAtEach(ctx, own, func(name []byte, s *targetValue) {
 		expiresToo := s.expireMillis > 0 && s.expireMillis <= s.nowMillis+relativeShiftMillis
 		if !s.absent && !expiresToo {
-			conflict = fmt.Errorf("the source has deleted the key %.200q, which the target had before this copy, so it is the target's own. %s%s. %s",
-				name, f.c.adviseOtherLog(name),
-				f.c.CommandLine.to("keep the target's keys", "--on-conflict", string(Skip)),
-				f.c.CommandLine.to("let them follow the source, once you have deleted this one", "--on-conflict", string(Replace)))
+			conflict = fmt.Errorf("the source has deleted the key %.200q, which the target had before this copy, so it is the target's own. %s%s. "+
+				"Or empty the target first: no copy deletes the target's own keys",
+				name, f.c.adviseOtherLog(name), f.c.CommandLine.to("keep the target's keys", "--on-conflict", string(Skip)))
 		}
 	})
 	return errors.Join(conflict, err)
