@@ -155,6 +155,10 @@ func (a *appendOnly) Rewrite() (scheduled bool, err error) {
 	if ctx == nil {
 		return false, errStillLoading
 	}
+	if err := a.node.locks.appendOnly.take(); err != nil {
+		a.node.config.Log.Error("cannot rewrite the append-only file", "error", err)
+		return false, err
+	}
 	return a.file.ScheduleRewrite(*ctx)
 }
 

@@ -114,11 +114,18 @@ type disk struct {
 }
 
 func (n *Node) newDisk(ctx context.Context) *disk {
+	asOwner := func(save func() error) error { // without save points, the node has not locked the file yet
+		if err := n.locks.snapshot.take(); err != nil {
+			n.config.Log.Error("cannot save", "error", err)
+			return err
+		}
+		return save()
+	}
 	return &disk{
 		node:      n,
-		save:      func() error { return n.saver.Save(ctx) },
-		begin:     func(later bool) error { return n.saver.Begin(ctx, later) },
-		saveNext:  func() error { return n.saver.SaveNext(ctx) },
+		save:      func() error { return asOwner(func() error { return n.saver.Save(ctx) }) },
+		begin:     func(later bool) error { return asOwner(func() error { return n.saver.Begin(ctx, later) }) },
+		saveNext:  func() error { return asOwner(func() error { return n.saver.SaveNext(ctx) }) },
 		beginNext: func() { n.saver.BeginNext(ctx) },
 	}
 }

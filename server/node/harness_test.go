@@ -6,7 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"strings"
+	"regexp"
 	"syscall"
 	"testing"
 	"time"
@@ -63,13 +63,15 @@ func startConfigured(t testing.TB, c Config) string {
 	return n.Addr()
 }
 
-// newNode opens a node, once its ports and its nodes.conf are free. While a parallel test starts
+var lockedByAnother = regexp.MustCompile("another node uses this file|another server writes")
+
+// newNode opens a node, once its ports and its files are free. While a parallel test starts
 // a process, the child holds copies of all descriptors, and so keeps a closed listener or lock alive.
 func newNode(t testing.TB, c Config) (n *Node) {
 	t.Helper()
 	testkit.Eventually(t, func() (err error) {
 		n, err = New(c)
-		if err != nil && !errors.Is(err, syscall.EADDRINUSE) && !strings.Contains(err.Error(), "another node uses this file") {
+		if err != nil && !errors.Is(err, syscall.EADDRINUSE) && !lockedByAnother.MatchString(err.Error()) {
 			t.Fatal(err)
 		}
 		return err

@@ -57,6 +57,7 @@ type Node struct {
 	snapshots *persist.Snapshotter
 	saver     *persist.Saver
 	aof       *appendOnly
+	locks     *dataLocks
 	diverged  divergence
 	cluster   controlPlane                       // the control plane if nodes exchange messages; nil without cluster, or if only clients send the topology
 	raft      *consensus                         // the same control plane if it uses Raft; otherwise nil
@@ -90,14 +91,16 @@ func Open(ctx context.Context, config Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{config: config, server: s}
+	n := &Node{config: config, server: s, locks: newDataLocks(&config.Server)}
+	if err := n.locks.takeFor(&config.Server); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
 	n.alive, n.stop = context.WithCancel(context.Background())
 	n.role = &role{node: n}
 	n.diverged.node = n
 	if config.Server.Cluster.Control == server.ControlRaft {
 		if err := n.openConsensus(ctx); err != nil {
-			s.Close()
-			return nil, err
+			return nil, errors.Join(err, n.Close())
 		}
 	}
 	if err := n.assemble(); err != nil {
@@ -194,6 +197,9 @@ func (n *Node) newDflyPlane(holder *topology.Holder) *dflycluster.Plane {
 
 // reconfigure applies the changes made by CONFIG SET.
 func (n *Node) reconfigure(next *server.Config) error {
+	if err := n.locks.takeFor(next); err != nil {
+		return err
+	}
 	if err := n.aof.reconfigure(next); err != nil {
 		return err
 	}
@@ -367,5 +373,5 @@ func (n *Node) closeParts() error {
 			errs = append(errs, fmt.Errorf("close %T: %w", part, err))
 		}
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, n.locks.Close())...)
 }

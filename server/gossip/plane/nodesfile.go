@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"slotbench/internal/base/filelock"
 )
 
 // NodesFile is a node's nodes.conf file. It is locked until the process ends,
@@ -41,41 +43,12 @@ func OpenNodesFile(path string) (k *NodesFile, text []byte, err error) {
 }
 
 // openLocked opens and locks the file.
-func (k *NodesFile) openLocked(flags int) error {
-	for {
-		file, err := os.OpenFile(k.path, flags, 0o644)
-		if err != nil {
-			return err
-		}
-		if err := lock(file); err != nil {
-			_ = file.Close() // ignore this error, since the earlier error is more useful
-			return err
-		}
-		// While this process waited for the lock, another node may have
-		// replaced the file and exited. Then the lock is on the old file.
-		current, err := k.isCurrent(file)
-		if current {
-			k.file = file
-			return nil
-		}
-		_ = file.Close()
-		if err != nil {
-			return err
-		}
+func (k *NodesFile) openLocked(flags int) (err error) {
+	k.file, err = filelock.Open(k.path, flags)
+	if errors.Is(err, filelock.ErrTaken) {
+		return errTaken
 	}
-}
-
-// isCurrent reports whether the path still refers to this open file.
-func (k *NodesFile) isCurrent(file *os.File) (bool, error) {
-	opened, err := file.Stat()
-	if err != nil {
-		return false, err
-	}
-	named, err := os.Stat(k.path)
-	if errors.Is(err, os.ErrNotExist) {
-		return false, nil
-	}
-	return err == nil && os.SameFile(opened, named), err
+	return err
 }
 
 // Write replaces the file's text. When it returns, the new text is on disk.
@@ -139,7 +112,7 @@ func (k *NodesFile) write(text []byte) error {
 		err = file.Sync()
 	}
 	if err == nil {
-		err = lock(file) // lock before renaming, so that the file at this path is always locked
+		err = filelock.Lock(file) // lock before renaming, so that the file at this path is always locked
 	}
 	if err == nil {
 		err = os.Rename(temporary, k.path)

@@ -1,0 +1,72 @@
+package node
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"slotbench/server"
+)
+
+func savingIn(dir string) func(*server.Config) {
+	return func(c *server.Config) {
+		c.Dir = dir
+		c.Saving.Points = []server.SavePoint{{Seconds: 3600, Changes: 1}}
+	}
+}
+
+func appendingIn(dir string) func(*server.Config) {
+	return func(c *server.Config) {
+		c.Dir = dir
+		c.AppendOnly.On = true
+	}
+}
+
+func TestSecondOwnerOfDataFilesIsRefused(t *testing.T) {
+	for file, in := range map[string]func(string) func(*server.Config){"dump.rdb": savingIn, "appendonly.aof": appendingIn} {
+		dir := t.TempDir()
+		startNode(t, in(dir))
+		second := testConfig(t)
+		in(dir)(&second)
+		if _, err := New(Config{Server: second}); err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), "--dir") {
+			t.Errorf("a second node on %s: got %v, want a refusal with advice", file, err)
+		}
+		second.Saving.Filename = "second.rdb"
+		second.AppendOnly.Folder = "second"
+		startConfigured(t, Config{Server: second})
+	}
+}
+
+// Nodes that save nothing by themselves share a folder, until a command makes a second one write.
+func TestCommandsWriteNoFileOfAnotherNode(t *testing.T) {
+	dir := t.TempDir()
+	inDir := func(c *server.Config) { c.Dir = dir }
+	first, second := dial(t, startNode(t, inDir)), dial(t, startNode(t, inDir))
+	first.expect("SAVE", "+OK\r\n")
+	first.expect("CONFIG SET appendonly yes", "+OK\r\n")
+	for _, line := range []string{"SAVE", "BGSAVE", "SHUTDOWN SAVE", "BGREWRITEAOF", "CONFIG SET appendonly yes", `CONFIG SET save "60 1"`} {
+		if got := second.do(line); !strings.HasPrefix(got, "-ERR") {
+			t.Errorf("%s = %q, want an error", line, got)
+		}
+	}
+}
+
+func TestNewDataFilesArePrivate(t *testing.T) {
+	dir := t.TempDir()
+	c := dial(t, startNode(t, appendingIn(dir)))
+	wantPerm := func(name string, want os.FileMode) {
+		t.Helper()
+		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Mode().Perm() != want {
+			t.Errorf("%s: got %v, %v; want the permissions %v", name, info, err, want)
+		}
+	}
+	c.expect("SAVE", "+OK\r\n")
+	wantPerm("dump.rdb", 0o600)
+	wantPerm("appendonlydir", 0o700)
+	if err := os.Chmod(filepath.Join(dir, "dump.rdb"), 0o640); err != nil {
+		t.Fatal(err)
+	}
+	c.expect("SAVE", "+OK\r\n")
+	wantPerm("dump.rdb", 0o640)
+}
