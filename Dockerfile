@@ -1,4 +1,5 @@
 # The three programs in one image; docs/first-ten-minutes.md shows how to use it.
+# A published port reaches server only if it gets --bind '*'.
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY . .

@@ -75,10 +75,20 @@ type Config struct {
 	CompressDepth     int            // in Redis, number of nodes at each end of a list that stay uncompressed; this server compresses none
 }
 
-// DefaultConfig returns the default configuration for a number of processors.
+// ProgramConfig returns the defaults of the program server for a number of processors. They are
+// DefaultConfig's with Redis's save points, which the first save in a file or a command line replaces.
+func ProgramConfig(processors int) Config {
+	c := DefaultConfig(processors)
+	c.Saving.Points = []SavePoint{{3600, 1}, {300, 100}, {60, 10000}}
+	c.Saving.defaultPoints = true
+	return c
+}
+
+// DefaultConfig returns the default configuration for a number of processors. It has no save
+// points, so that a node within another program leaves no file in that program's folder.
 func DefaultConfig(processors int) Config {
 	return Config{
-		Bind:             []string{"*", "-::*"},
+		Bind:             []string{"127.0.0.1", "-::1"}, // as in Redis's redis.conf; protected mode does not cover the cluster bus
 		Port:             DefaultPort,
 		Engine:           EngineAuto,
 		ProtectedMode:    true,

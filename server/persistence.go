@@ -19,6 +19,8 @@ type SavingConfig struct {
 	// For tests: how long to pause after each key when a snapshot is written or
 	// loaded.
 	SavePauseMicros, LoadPauseMicros int
+
+	defaultPoints bool // Points are those of ProgramConfig
 }
 
 // SavePoint is a condition for an automatic save: at least Changes changes were
@@ -43,12 +45,12 @@ func setSavePoints(c *Config, v string) error {
 }
 
 // addSavePoints adds save points, as each --save on a command line does. An
-// empty value removes the earlier ones.
+// empty value removes the earlier ones, and the first value replaces the default.
 func addSavePoints(c *Config, v string) error {
 	words := strings.Fields(v)
-	if len(words) == 0 {
+	if len(words) == 0 || c.Saving.defaultPoints {
 		c.Saving.Points = nil
-		return nil
+		c.Saving.defaultPoints = false
 	}
 	points := slices.Clone(c.Saving.Points)
 	for pair := range slices.Chunk(words, 2) {

@@ -59,7 +59,7 @@ func (c *Config) edits(directives []configfile.Directive) (edits []configfile.Ed
 	if c.ClusterEnabled {
 		c.Replica.Host, c.Replica.Port = "", 0 // in a cluster, the topology determines a node's primary
 	}
-	written := DefaultConfig(host.Actual().CPUs())
+	written := ProgramConfig(host.Actual().CPUs())
 	written.Dir = c.File.Dir
 	lines := map[string][]configfile.Directive{} // by the parameter's current name
 	invalid := map[string]bool{}

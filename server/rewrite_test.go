@@ -13,7 +13,7 @@ import (
 // read returns the configuration that a file sets.
 func read(t *testing.T, path string) Config {
 	t.Helper()
-	config := DefaultConfig(host.Actual().CPUs())
+	config := ProgramConfig(host.Actual().CPUs())
 	config.File = ConfigFile{Path: path, Dir: filepath.Dir(path)}
 	config.Dir = config.File.Dir
 	directives, err := configfile.Load(path, config.File.Dir)

@@ -78,7 +78,7 @@ connections.`,
 	cli.AddMan(root, fmt.Errorf)
 	if argument == "man" {
 		const oneProcessor = 1 // defaults that depend on the processors of this machine would be wrong elsewhere
-		root.Long += "\n\n" + server.ParameterHelp(server.DefaultConfig(oneProcessor))
+		root.Long += "\n\n" + server.ParameterHelp(server.ProgramConfig(oneProcessor))
 		return root
 	}
 	server.VisitParameters(func(name, help string) { root.Flags().String(name, "", help) })

@@ -152,7 +152,7 @@ var levels = map[string]slog.Level{
 // value …. A value may consist of several words. Options have priority over the
 // file.
 func parse(args []string, stdin io.Reader) (options, error) {
-	o := options{config: server.DefaultConfig(host.Actual().CPUs()), slots: slot.DefaultCount, parentFD: -1}
+	o := options{config: server.ProgramConfig(host.Actual().CPUs()), slots: slot.DefaultCount, parentFD: -1}
 	var faults []error // errors.Join ignores nil
 	if len(args) > 0 && (args[0] == "-" || !strings.HasPrefix(args[0], "-")) {
 		faults = append(faults, o.readFile(args[0], stdin))
@@ -233,7 +233,7 @@ var oftenUsed = []string{
 // printHelp prints the help text, with the parameters in oftenUsed or, if all
 // is set, with all parameters.
 func printHelp(w io.Writer, all bool) {
-	parameters := server.ParameterHelp(server.DefaultConfig(host.Actual().CPUs()))
+	parameters := server.ParameterHelp(server.ProgramConfig(host.Actual().CPUs()))
 	if all {
 		fmt.Fprintf(w, `Usage: %s [FILE] [--OPTION VALUE ...]
 

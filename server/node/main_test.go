@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"flag"
 	"io"
 	"os"
@@ -51,6 +52,7 @@ func startChild(t *testing.T, args ...string) (cmd *exec.Cmd, addr string, paren
 	}
 	cmd = exec.Command(os.Args[0], append(own, args...)...)
 	cmd.Env = append(os.Environ(), "NODE_TEST_CHILD=1")
+	cmd.Dir = t.TempDir()
 	cmd.ExtraFiles = []*os.File{child}
 	output, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
 	if err != nil {
@@ -104,6 +106,41 @@ func TestChildEndsWithItsParentsPipe(t *testing.T) {
 	c.expect("SET k v", "+OK\r\n")
 	parent.Close()
 	awaitExit(t, cmd)
+}
+
+func TestProgramKeepsItsKeysByDefault(t *testing.T) {
+	dir := t.TempDir()
+	for _, want := range []string{":1\r\n", ":2\r\n"} {
+		cmd, addr, _ := startChild(t, "--dir", dir)
+		c := dial(t, addr)
+		testkit.Eventually(t, func() error {
+			if got := c.do("DBSIZE"); strings.HasPrefix(got, "-LOADING") {
+				return errors.New(got)
+			}
+			return nil
+		})
+		c.expect("INCR starts", want)
+		c.do("SHUTDOWN")
+		awaitExit(t, cmd)
+	}
+}
+
+// The first save replaces the default save points, and later ones add to it.
+func TestSavePointsOfTheCommandLine(t *testing.T) {
+	for want, args := range map[string][]string{
+		"3600 1 300 100 60 10000": nil,
+		"":                        {"--save", ""},
+		"60 1 10 5":               {"--save", "60", "1", "--save", "10 5"},
+	} {
+		_, addr, _ := startChild(t, args...)
+		dial(t, addr).expect("CONFIG GET save", "*2\r\n"+bulk("save")+bulk(want))
+	}
+}
+
+// Protected mode turns clients of other machines away, but not their nodes.
+func TestProgramListensOnLoopbackByDefault(t *testing.T) {
+	_, addr, _ := startChild(t)
+	dial(t, addr).expect("CONFIG GET bind", "*2\r\n"+bulk("bind")+bulk("127.0.0.1 -::1"))
 }
 
 func TestShutdownCommand(t *testing.T) {
@@ -177,7 +214,7 @@ func TestMainEndsWithItsContext(t *testing.T) {
 	out, in := io.Pipe()
 	code := make(chan int, 1)
 	go func() {
-		code <- Main(ctx, []string{"--port", "0", "--bind", "127.0.0.1", "-::1", "--cluster-enabled", "yes"}, in, io.Discard)
+		code <- Main(ctx, []string{"--port", "0", "--bind", "127.0.0.1", "-::1", "--cluster-enabled", "yes", "--save", ""}, in, io.Discard)
 	}()
 	line, err := bufio.NewReader(out).ReadString('\n')
 	match := readyLine.FindStringSubmatch(strings.TrimSpace(line))

@@ -148,7 +148,7 @@ func (a *AOF) Start(ctx context.Context) error {
 	if len(m.Live()) == 0 {
 		var base aof.File
 		m, base = m.WithBase(a.config.Filename, a.baseFormat(), 0)
-		if err := os.MkdirAll(a.folder.path, 0o755); err != nil {
+		if err := os.MkdirAll(a.folder.path, folderPerm); err != nil {
 			return err
 		}
 		if _, err := a.writeBase(ctx, a.folder.file(base.Name), func() {}); err != nil {

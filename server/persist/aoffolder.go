@@ -77,10 +77,10 @@ func (f aofFolder) readUpgraded() (aof.Manifest, error) {
 
 // store replaces the manifest on disk.
 func (f aofFolder) store(m aof.Manifest) error {
-	if err := os.MkdirAll(f.path, 0o755); err != nil {
+	if err := os.MkdirAll(f.path, folderPerm); err != nil {
 		return err
 	}
-	return replaceFile(f.manifestFile(), f.file(fmt.Sprintf(temporaryManifest, f.name)), func(file *os.File) error {
+	return replaceFile(f.manifestFile(), f.file(fmt.Sprintf(temporaryManifest, f.name)), partPerm, func(file *os.File) error {
 		_, err := file.Write(m.Append(nil))
 		return err
 	})
@@ -132,7 +132,7 @@ func (f aofFolder) openIncrement(name string, empty bool) (*increment, error) {
 	if empty {
 		flags |= os.O_TRUNC
 	}
-	file, err := os.OpenFile(f.file(name), flags, 0o644)
+	file, err := os.OpenFile(f.file(name), flags, partPerm)
 	if err != nil {
 		return nil, err
 	}

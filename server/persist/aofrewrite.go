@@ -144,7 +144,7 @@ func (a *AOF) rewriteNow(ctx context.Context) error {
 	a.mu.Lock()
 	m, mode := a.manifest, a.mode
 	a.mu.Unlock()
-	if err := os.MkdirAll(a.folder.path, 0o755); err != nil {
+	if err := os.MkdirAll(a.folder.path, folderPerm); err != nil {
 		return err
 	}
 	base := a.folder.file(fmt.Sprintf(temporaryBase, os.Getpid()))

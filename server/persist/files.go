@@ -2,16 +2,29 @@ package persist
 
 import (
 	"cmp"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
 
+// The data are their owner's alone, unless he opens them to others. For the append-only file,
+// whose parts come and go, the permissions of its folder decide.
+const (
+	snapshotPerm = 0o600
+	folderPerm   = 0o700
+	partPerm     = 0o644
+)
+
 // replaceFile replaces the named file with the output of the write function.
 // It writes to a temporary file first, so an error leaves the old file intact.
-func replaceFile(name, temporary string, write func(*os.File) error) error {
-	file, err := os.Create(temporary)
+// The new file has the permissions of the old one, or else those given.
+func replaceFile(name, temporary string, perm fs.FileMode, write func(*os.File) error) error {
+	file, err := os.OpenFile(temporary, os.O_RDWR|os.O_CREATE|os.O_TRUNC, perm)
 	if err != nil {
 		return err
+	}
+	if old, err := os.Stat(name); err == nil {
+		_ = file.Chmod(old.Mode().Perm()) // some file systems have no permissions
 	}
 	err = write(file)
 	if err == nil {

@@ -244,7 +244,7 @@ func (s *Saver) write(ctx context.Context, atMoment func()) (bytes int64, err er
 	o := s.config.Options()
 	temporary := filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
 	w := syncingWriter{syncAtEnd: !o.Incremental}
-	err = replaceFile(filepath.Join(s.config.Dir, o.Filename), temporary, func(file *os.File) error {
+	err = replaceFile(filepath.Join(s.config.Dir, o.Filename), temporary, snapshotPerm, func(file *os.File) error {
 		w.file = file
 		return s.config.Snapshots.Write(ctx, &w, SnapshotOptions{At: atMoment, Replication: s.config.Replication})
 	})

@@ -97,6 +97,6 @@ func (o Options) loopArgs() []string {
 // spec returns the description of a node that listens on port.
 func (o Options) spec(port int) launch.Spec {
 	args := append([]string{}, o.Command[1:]...)
-	args = append(args, "--port", strconv.Itoa(port), "--bind", launch.Host, "--cluster-enabled", "yes", "--control", "pushed")
+	args = append(args, "--port", strconv.Itoa(port), "--bind", launch.Host, "--cluster-enabled", "yes", "--control", "pushed", "--save", "")
 	return launch.Spec{Path: o.Command[0], Own: len(o.Command) - 1, Args: append(args, o.Args...), CPUs: o.CPUs, Yield: o.Yield}
 }
