@@ -67,6 +67,7 @@ func (l *loop) detach(c *conn, args [][]byte, size int, more []request) {
 	x := w.context
 	w.client = new(c.client)
 	x.Client, x.NowMillis = w.client, l.nowMillis()
+	x.OutLimit, x.TooLong = l.replyLimit(c), false
 	w.group = append(append(w.group, request{args, size}), more...)
 	w.met.Store(!brief)
 	w.work <- c
@@ -129,6 +130,10 @@ func (l *loop) finishDetached(c *conn, w *worker) {
 	replyAt := len(c.out)
 	proto := c.client.Proto
 	c.client = *client
+	if x.TooLong {
+		l.dropForReply(c)
+		return
+	}
 	if c.out == nil {
 		c.out = reply
 	} else {

@@ -1,5 +1,10 @@
 package server
 
+import (
+	"cmp"
+	"math"
+)
+
 // touch adds a connection to the list of connections with output.
 func (l *loop) touch(c *conn) {
 	if !c.dirty {
@@ -34,6 +39,26 @@ func (l *loop) outputLimit(c *conn) OutputLimit {
 		return l.config.PubsubOutput
 	}
 	return l.config.Output
+}
+
+// maxReplyBytes is the longest reply to a client whose class has no hard limit.
+const maxReplyBytes = 1 << 30
+
+// replyLimit returns the length at which a single reply is given up, and its client closed. The
+// check of answered would come too late: a short MGET can ask for more than the memory holds.
+func (l *loop) replyLimit(c *conn) int {
+	limit := int(min(cmp.Or(l.outputLimit(c).HardBytes, maxReplyBytes), math.MaxInt/2))
+	if d := l.server.dispatcher; d.LongestValue() < DefaultMaxBulkBytes { // the process has little address space
+		limit = min(limit, d.LongestValueReply())
+	}
+	return max(limit, keepBytes)
+}
+
+// dropForReply closes a client whose reply has grown past replyLimit.
+func (l *loop) dropForReply(c *conn) {
+	l.server.log.Warn("closing a client whose reply is too long; see client-output-buffer-limit", "addr", c.client.Addr, "limit", l.replyLimit(c))
+	l.server.outputLimitHits.Add(1)
+	l.close(c)
 }
 
 func (l *loop) dropSlow(c *conn) {

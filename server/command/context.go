@@ -1,6 +1,7 @@
 package command
 
 import (
+	"math"
 	"math/rand/v2"
 
 	"slotbench/internal/redis/slot"
@@ -83,6 +84,7 @@ func (d *Dispatcher) NewContext(stats *Stats) *Context {
 	c := &Context{Dispatcher: d, Store: d.Config.Store, stats: stats, sample: 1}
 	c.Host = host{c}
 	c.Random = rand.Uint64
+	c.OutLimit = math.MaxInt
 	c.unit = &c.ownUnit
 	c.footing = &c.ownFooting
 	c.fast = fastPath{get: d.byName["get"], set: d.byName["set"]}

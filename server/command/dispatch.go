@@ -109,6 +109,7 @@ func (c *Context) postpone() Outcome {
 func (c *Context) dropSkippedReply(replyAt int) {
 	if c.Client.SkipReply() && !c.replyIsPush {
 		c.Out = c.Out[:replyAt]
+		c.TooLong = false
 	}
 }
 

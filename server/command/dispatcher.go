@@ -26,7 +26,8 @@ type Dispatcher struct {
 	blocked  blocked
 	paused   pause
 
-	longestValue int // in bytes
+	longestValue int        // in bytes
+	growingReply sync.Mutex // see growReply
 	// shutdownAborted is closed by SHUTDOWN ABORT. It is nil, except while
 	// SHUTDOWN waits for replicas.
 	shutdownAborted atomic.Pointer[chan struct{}]

@@ -50,5 +50,9 @@ func (h *heapLimit) choose(maxmemory, container int64, m memoryFigures, f store.
 	h.holes[h.next] = m.active - m.allocated
 	h.next = (h.next + 1) % len(h.holes)
 	needed := m.runtime + m.live + slices.Min(h.holes[:]) + max(leastGarbageBytes, int64(leastGarbageShare*float64(m.live)))
-	return max(needed, int64(resident)-programBytes-f.Taken)
+	left := int64(resident) - programBytes - f.Taken
+	if f.HeapBudget > 0 {
+		left = min(left, f.HeapBudget)
+	}
+	return max(needed, left)
 }

@@ -18,6 +18,8 @@ func (h host) Limits() *Limits     { return h.c.Node.Limits() }
 func (h host) LongestValue() int   { return h.c.longestValue }
 func (h host) PlainBytes() int     { return int(h.c.plainBytes.Load()) }
 
+func (h host) GrowReply(out []byte, size int) ([]byte, bool) { return h.c.growReply(out, size) }
+
 func (h host) Lookup(key []byte) (e store.Entry, found bool) {
 	table := h.c.TableOf(key)
 	if h.c.Client.NoTouch {

@@ -239,3 +239,9 @@ func (r *scriptRun) outOfMemory(cmd *Command) bool {
 
 // LongestValue returns the length in bytes that a value or an argument may have.
 func (d *Dispatcher) LongestValue() int { return d.longestValue }
+
+// LongestValueReply returns the length of a reply that holds one such value.
+func (d *Dispatcher) LongestValueReply() int {
+	const aroundBytes = 1 << 10 // for its length, the arrays around it, and what DUMP adds
+	return d.longestValue + aroundBytes
+}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"math"
 	"slices"
 
 	"slotbench/internal/redis/slot"
@@ -63,6 +64,8 @@ func (c *Context) Inner(mode Mode, client *Client) *Context {
 	inner.script = nil
 	inner.Client = client
 	inner.mode = mode
+	inner.OutLimit = math.MaxInt
+	inner.TooLong = false
 	inner.Store = c.view()
 	inner.NowMillis = c.NowMillis
 	inner.Random = c.Random

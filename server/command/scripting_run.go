@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"slotbench/server/command/handler"
 	"slotbench/server/script"
 	"slotbench/server/store"
 )
@@ -33,6 +34,7 @@ const versionNumber = 0x0007000f
 func (s *scripting) open(d *Dispatcher) {
 	s.engine = script.NewEngine(script.Config{
 		Clock: d.Clock, Done: d.Done, Version: Version, VersionNumber: versionNumber,
+		MemoryBytes: int64(d.LongestValue()),
 	})
 	s.wide = wideCommands(d.all)
 	s.long = make(map[*scriptRun]bool)
@@ -147,7 +149,7 @@ func (c *Context) prepareRun(cmd *Command) (r *scriptRun, o Outcome) {
 // script.
 func (c *Context) startRun(r *scriptRun, job script.Job) Outcome {
 	c.feedMonitorsAlways(r.loopOwner.Command)
-	done := r.start(r.loopOwner, job, c.Out)
+	done := r.start(r.loopOwner, job, &c.Call)
 	if !done {
 		c.slots, c.Table = c.slots[:0], nil // the script unlocks the slots when it ends
 		r.loopOwner.Client, r.loopOwner.detached, r.inner.detached = &r.client, true, true
@@ -227,7 +229,7 @@ func eval(c *Context) {
 	}
 	c.feedMonitorsAlways(c.Command)
 	r := &scriptRun{all: all}
-	if !r.start(c, job, c.Out) {
+	if !r.start(c, job, &c.Call) {
 		r.inner.detached = c.detached
 		c.finishRun(r)
 	}
@@ -242,8 +244,8 @@ func eval(c *Context) {
 }
 
 // start begins the script. The context `owner` must have locked the script's
-// slots. The result reports whether the script has already ended.
-func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool) {
+// slots, and `call` gets the reply. The result reports whether the script has already ended.
+func (r *scriptRun) start(owner *Context, job script.Job, call *handler.Call) (done bool) {
 	mode := InScript
 	if job.ReadOnly {
 		mode = InReadOnlyScript
@@ -267,7 +269,9 @@ func (r *scriptRun) start(owner *Context, job script.Job, out []byte) (done bool
 	r.client.script, r.client.tx, r.client.Reply = nil, nil, ReplyOn
 	r.inner = owner.Inner(mode, &r.client)
 	r.inner.script, r.inner.nested = r, 0
-	job.Host, job.Out = r, out
+	r.inner.OutLimit = owner.LongestValueReply() // the client's limit is not for replies that it never gets
+	job.Host, job.Out = r, call.Out
+	job.ReplyBytes = max(1, call.OutLimit-len(call.Out))
 	return r.runner.Start(job)
 }
 
@@ -293,6 +297,7 @@ func (r *scriptRun) end(c *Context) (needsMoreSlots bool) {
 		out = append(c.Out, out...)
 	}
 	c.Out = out
+	c.TooLong = c.TooLong || r.runner.TooLong()
 	if failed {
 		line, _, _ := bytes.Cut(out[c.replyAt+1:], []byte("\r"))
 		c.Failed, c.ErrorText = true, string(line)
@@ -346,6 +351,11 @@ func (r *scriptRun) Call(args [][]byte, proto int, out []byte) (reply []byte, wr
 	r.client.Proto = proto
 	inner.Out = out
 	called := inner.RunInner(args)
+	if inner.TooLong {
+		inner.Out = out
+		inner.TooLong = false
+		inner.Errorf("ERR The reply of '%s' is longer than the %d bytes that a script can take", inner.Command.full, inner.LongestValue())
+	}
 	if inner.Failed {
 		r.lastError = inner.ErrorText
 	}

@@ -243,11 +243,16 @@ func (c *Context) runTransaction(tx *transaction) {
 func (c *Context) runQueue(queue []queued) {
 	inner := c.Inner(InTransaction, c.Client)
 	inner.Out, c.Out = c.Out, nil
+	inner.OutLimit = c.OutLimit
 	inner.Array(len(queue))
 	inner.Mark()
 	start := inner.group.since
 	for i, q := range queue {
 		inner.call(q.args, q.bytesIn)
+		if !inner.Fits(0) || inner.TooLong { // the other commands must run all the same
+			inner.Out = inner.Out[:c.replyAt]
+			inner.OutLimit = 0
+		}
 		if i%GroupCommands == GroupCommands-1 {
 			inner.Check()
 		}
@@ -257,6 +262,7 @@ func (c *Context) runQueue(queue []queued) {
 	c.group.since += nanos
 	c.stats.calls[c.execCommand.id].addTimed(nanos, 1)
 	c.Out, inner.Out = inner.Out, nil
+	c.TooLong = inner.TooLong
 	c.Absorb(inner)
 	if c.lockedView.grown { // a script has locked further slots
 		c.slots = c.lockedView.slots

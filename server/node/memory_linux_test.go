@@ -7,18 +7,19 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
 	"slotbench/internal/testkit"
 )
 
-// TestLittleAddressSpace runs a node under ulimit -v. It must store or refuse
-// long values, and keep its other keys.
-func TestLittleAddressSpace(t *testing.T) {
-	testkit.Long(t)
-	cmd := exec.Command("sh", "-c", `ulimit -v 4000000 && exec "$@"`, "sh", os.Args[0],
-		"--port", "0", "--bind", "127.0.0.1", "--dir", t.TempDir(), "--exit-with-parent-fd", "0")
+// startUnderUlimit runs a node with so many KiB of address space, and returns its address.
+func startUnderUlimit(t *testing.T, kib int, args ...string) (addr string) {
+	t.Helper()
+	own := []string{"-c", fmt.Sprintf(`ulimit -v %d && exec "$@"`, kib), "sh", os.Args[0],
+		"--port", "0", "--save", "", "--dir", t.TempDir(), "--exit-with-parent-fd", "0"}
+	cmd := exec.Command("sh", append(own, args...)...)
 	cmd.Env = append(os.Environ(), "NODE_TEST_CHILD=1", "GOMAXPROCS=2") // each thread takes address space
 	parent, err := cmd.StdinPipe()
 	if err != nil {
@@ -35,11 +36,41 @@ func TestLittleAddressSpace(t *testing.T) {
 		_ = parent.Close()
 		_ = cmd.Wait()
 	})
-	var addr string
 	if _, err := fmt.Fscanf(bufio.NewReader(out), "ready addr=%s", &addr); err != nil {
 		t.Fatal(err)
 	}
+	return addr
+}
 
+// TestHugeRepliesInLittleAddressSpace asks for replies of 3 GB, without any output limit.
+func TestHugeRepliesInLittleAddressSpace(t *testing.T) {
+	testkit.Long(t)
+	addr := startUnderUlimit(t, 3_000_000, "--client-output-buffer-limit", "normal 0 0 0")
+	other := dial(t, addr)
+	other.expect("SETRANGE page 7999999 x", ":8000000\r\n")
+	for _, lines := range [][]string{
+		{"MGET" + strings.Repeat(" page", 400)},
+		slices.Concat([]string{"MULTI"}, slices.Repeat([]string{"GET page"}, 400), []string{"EXEC"}),
+		{`EVAL "local t = {} for i = 1, 400 do t[i] = redis.call('GET', 'page') end return t" 0`},
+		{`EVAL "local t, v = {}, redis.call('GET', 'page') for i = 1, 400 do t[i] = v end return t" 0`},
+		{`EVAL "return redis.call('MGET', unpack(ARGV))" 0` + strings.Repeat(" page", 400)},
+	} {
+		c, got := dial(t, addr), ""
+		for _, line := range lines {
+			got = c.do(line)
+		}
+		if got != "" && got[0] != '-' {
+			t.Errorf("%.40s: got %.40q, want an error or a closed connection", lines[0], got)
+		}
+		other.expect("STRLEN page", ":8000000\r\n")
+	}
+}
+
+// TestLittleAddressSpace runs a node under ulimit -v. It must store or refuse
+// long values, and keep its other keys.
+func TestLittleAddressSpace(t *testing.T) {
+	testkit.Long(t)
+	addr := startUnderUlimit(t, 4_000_000)
 	c := dial(t, addr)
 	c.expect("SET first 1", "+OK\r\n")
 	c.send([]byte("*3\r\n" + bulk("SET") + bulk("long") + bulk(strings.Repeat("x", 50_000_000))))

@@ -152,7 +152,7 @@ const MaxStringBytes = 256 << 20
 
 // checkBytes raises an error if a string of n bytes would be too long.
 func (f frame) checkBytes(n int) {
-	if n < 0 || n > MaxStringBytes {
+	if n < 0 || n > MaxStringBytes || int64(n) > f.engine.config.MemoryBytes {
 		f.fail("not enough memory")
 	}
 }

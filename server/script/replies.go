@@ -137,7 +137,11 @@ func (r *Runner) appendReply(out []byte, v lua.LValue, depth int) []byte {
 		r.budget.stop(errMemory)
 	}
 	r.budget.spend(1)
-	if r.budget.done != nil {
+	text, _ := v.(lua.LString)
+	if r.job.ReplyBytes > 0 && len(out)+len(text) > r.job.ReplyBytes {
+		r.tooLong = true
+	}
+	if r.budget.done != nil || r.tooLong {
 		return out // the reply is not sent, so the rest can be left out
 	}
 	switch v := v.(type) {

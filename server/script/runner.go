@@ -35,6 +35,8 @@ type Job struct {
 	Host     Host
 	// Out is the buffer to which Take appends the reply.
 	Out []byte
+	// ReplyBytes limits the length of the reply; see Runner.TooLong. 0 means no limit.
+	ReplyBytes int
 }
 
 // Runner has a Lua state, and runs one script at a time on a coroutine. A
@@ -53,6 +55,7 @@ type Runner struct {
 
 	job         Job
 	failed      bool
+	tooLong     bool  // see TooLong
 	fault       any   // value of a panic in the Host
 	detached    bool  // the script has run for a long time, so Start has returned
 	running     bool  // a script has begun, and has not ended yet
@@ -148,6 +151,9 @@ func (r *Runner) Detach() {
 	}
 }
 
+// TooLong reports whether the last script's reply was left out, since it had more than Job.ReplyBytes.
+func (r *Runner) TooLong() bool { return r.tooLong }
+
 // Take returns the script's reply, and whether the reply is an error. If the
 // script has ended in Start, the reply was appended to Job.Out. Otherwise, it
 // is in a new buffer. After Take, the Runner can start another script.
@@ -202,6 +208,7 @@ func (r *Runner) run() {
 	r.args = r.fill(r.args, r.job.Args, "ARGV")
 	L.Push(r.function(r.job.Script))
 	r.errorChunk, r.errorLine = "", 0
+	r.tooLong = false
 	err := L.PCall(0, 1, r.handler)
 	if r.fault != nil {
 		panic(r.fault)
@@ -219,7 +226,11 @@ func (r *Runner) run() {
 			r.result = r.appendFailure(r.result[:0], r.budget.err)
 		}
 	}
-	r.job.Out = append(r.job.Out, r.result...)
+	if r.tooLong {
+		r.failed = false
+	} else {
+		r.job.Out = append(r.job.Out, r.result...)
+	}
 	if L.G.CurrentThread != nil && L.G.CurrentThread != L {
 		r.discard = true
 	}

@@ -12,11 +12,14 @@ type Footprint struct {
 	// Tidy yet. Freed is the number of such keys that Tidy has freed since the
 	// start.
 	Dead, Freed int64
+
+	HeapBudget int64 // as returned by Arena.HeapBudget
 }
 
 // Footprint returns the memory that keys, values and tables use. It does not
 // include the allocator's bookkeeping.
 func (a *Arena) Footprint() (f Footprint) {
+	f.HeapBudget = a.HeapBudget()
 	for i := range a.shards {
 		s := &a.shards[i]
 		f.Dropped += s.dropped.Load()

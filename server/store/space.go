@@ -63,6 +63,10 @@ func (a *Arena) LongestValue() int {
 	return int(min(MaxValueBytes, a.heapBytes/valuePart))
 }
 
+// HeapBudget returns the bytes that Go's heap should not exceed, garbage included, or 0 if there is
+// plenty of address space. It is half of the room, since large buffers leave gaps.
+func (a *Arena) HeapBudget() int64 { return a.heapBytes / 2 }
+
 // heapFull reports whether Objects may not grow by this many bytes, since the
 // process has little address space.
 func (a *Arena) heapFull(bytes int64) bool {

@@ -58,12 +58,14 @@ func popOne(c *handler.Call, l *list, fromHead bool) {
 
 // replyEnd replies with the element at the head or the tail. The list must not
 // be empty.
-func replyEnd(c *handler.Call, l *list, head bool) {
+func replyEnd(c *handler.Call, l *list, head bool) { c.Bulk(l.textAtEnd(head, c.Scratch[:])) }
+
+// textAtEnd returns the element at the head or the tail. A number is formatted in scratch.
+func (l *list) textAtEnd(head bool, scratch []byte) []byte {
 	if l.large != nil {
-		c.Bulk(l.large.TextAtEnd(head, c.Scratch[:]))
-	} else {
-		c.Bulk(listpack.TextAtEnd(l.packed, head, c.Scratch[:]))
+		return l.large.TextAtEnd(head, scratch)
 	}
+	return listpack.TextAtEnd(l.packed, head, scratch)
 }
 
 // dropEnd removes the element at the head or the tail.
@@ -193,7 +195,7 @@ func moveElement(c *handler.Call, fromHead, toHead bool) bool {
 		return true
 	}
 	replyAt := len(c.Out)
-	replyEnd(c, &from, fromHead)
+	c.Out = handler.AppendBulk(c.Out, from.textAtEnd(fromHead, c.Scratch[:])) // even past c.OutLimit, since this copy is pushed
 	text := bulkText(c.Out[replyAt:])
 	switch same := string(source) == string(target); {
 	// Do not remove the only element, since that would delete the key and its

@@ -104,10 +104,10 @@ func replyEach(each func([]store.Entry, func(member []byte) bool)) func(*handler
 		each(sets, func(member []byte) bool {
 			members = resp.AppendBulk(members, member)
 			count++
-			return true
+			return c.Fits(len(members))
 		})
 		c.Set(count)
-		c.Out = append(c.Out, members...)
+		c.Encoded(members)
 		c.RecyclePack(members)
 	}
 }

@@ -19,6 +19,11 @@ type Call struct {
 	Out          []byte   // the reply; handlers append to it
 	NowMillis    int64    // Unix time
 
+	// OutLimit is the length that Out may reach. A reply that would be longer loses its
+	// strings, and TooLong is set; the command itself goes on. Such a reply must not be sent.
+	OutLimit int
+	TooLong  bool
+
 	// Table holds the keys of the command's slot, which is locked. Table is nil
 	// if the command has no keys, if it runs off the loop, or if its keys are
 	// in several slots. The last case is possible only on a standalone server.

@@ -35,6 +35,9 @@ type Circumstances interface {
 	Limits() *value.Limits
 	// LongestValue returns the greatest length of a String, in bytes.
 	LongestValue() int
+	// GrowReply returns a copy of a large reply in a buffer of the given size. If the process
+	// has no room for that, it returns the reply itself, and false.
+	GrowReply(out []byte, size int) (_ []byte, ok bool)
 	// PlainBytes returns the argument for value.List.SetPlainBytes.
 	PlainBytes() int
 }

@@ -41,8 +41,39 @@ func (c *Call) Int(n int64) { c.Out = resp.AppendInt(c.Out, n) }
 // quarter to a large buffer, and so would copy it more often.
 const largeReplyBytes = 64 << 10
 
+// Fits reports whether the reply may grow by n bytes. If not, it sets c.TooLong.
+func (c *Call) Fits(n int) bool {
+	length := len(c.Out) + n
+	return length <= c.OutLimit && length+aroundBytes <= max(cap(c.Out), hugeReplyBytes) || c.makeRoom(length)
+}
+
+const (
+	hugeReplyBytes = 4 << 20 // a longer reply asks the Host for its buffer
+	aroundBytes    = 64      // room for what is written without a call of Fits, such as the head of a string
+)
+
+// makeRoom is the part of Fits for a reply that is too long, or needs a larger buffer.
+func (c *Call) makeRoom(length int) (ok bool) {
+	if length <= c.OutLimit && !c.TooLong {
+		c.Out, ok = c.Host.GrowReply(c.Out, min(max(length, 2*len(c.Out)), c.OutLimit)+aroundBytes)
+	}
+	c.TooLong = !ok
+	return ok
+}
+
 // Bulk writes a bulk string to the reply.
-func (c *Call) Bulk(b []byte) { c.Out = AppendBulk(c.Out, b) }
+func (c *Call) Bulk(b []byte) {
+	if c.Fits(len(b)) {
+		c.Out = AppendBulk(c.Out, b)
+	}
+}
+
+// Encoded writes values to the reply that are in the protocol's form already.
+func (c *Call) Encoded(values []byte) {
+	if c.Fits(len(values)) {
+		c.Out = append(c.Out, values...)
+	}
+}
 
 // bulkHeads holds the first line of each short bulk string as a little-endian
 // word, whose last byte is the line's length. Formatting the lengths of mixed
@@ -80,7 +111,11 @@ func appendGrowing(out, b []byte) []byte {
 }
 
 // BulkString writes a bulk string to the reply.
-func (c *Call) BulkString(s string) { c.Out = resp.AppendBulk(c.Out, s) }
+func (c *Call) BulkString(s string) {
+	if c.Fits(len(s)) {
+		c.Out = resp.AppendBulk(c.Out, s)
+	}
+}
 
 // Simple writes a simple string to the reply. s must not contain a line break.
 func (c *Call) Simple(s string) { c.Out = resp.AppendSimple(c.Out, s) }
@@ -103,10 +138,17 @@ func (c *Call) Map(n int) { c.Out = resp.AppendMap(c.Out, c.Host.Proto(), n) }
 func (c *Call) Set(n int) { c.Out = resp.AppendSet(c.Out, c.Host.Proto(), n) }
 
 // Double writes a floating-point number to the reply.
-func (c *Call) Double(f float64) { c.Out = resp.AppendDouble(c.Out, c.Host.Proto(), f) }
+func (c *Call) Double(f float64) {
+	if c.Fits(0) {
+		c.Out = resp.AppendDouble(c.Out, c.Host.Proto(), f)
+	}
+}
 
 // DoubleText writes a floating-point number that is already formatted.
 func (c *Call) DoubleText(text []byte) {
+	if !c.Fits(len(text)) {
+		return
+	}
 	if c.Host.Proto() < 3 {
 		c.Out = resp.AppendBulk(c.Out, text)
 		return
@@ -214,7 +256,7 @@ func (c *Call) OneOrZero(yes bool) { c.Int(int64(BoolToInt(yes))) }
 // StreamID writes an ID to the reply.
 func (c *Call) StreamID(id rdb.StreamID) {
 	var scratch [2*MaxIntBytes + 1]byte
-	c.Out = resp.AppendBulk(c.Out, id.Append(scratch[:0]))
+	c.Bulk(id.Append(scratch[:0]))
 }
 
 // WithoutReply calls `look`, and removes what `look` has written to the reply.
@@ -223,10 +265,12 @@ func (c *Call) WithoutReply(look func()) {
 	outAt := len(c.Out)
 	failed := c.Failed
 	text := c.ErrorText
+	tooLong := c.TooLong
 	look()
 	c.Out = c.Out[:outAt]
 	c.Failed = failed
 	c.ErrorText = text
+	c.TooLong = tooLong
 }
 
 // WrongCount replies with the error for a wrong number of arguments.

@@ -35,12 +35,14 @@ type Scan struct {
 
 	found []byte // elements for the reply, encoded as RESP
 	n     int    // number of elements in s.found
+	room  int    // bytes that the reply may have; s.found stops growing once it has more
 }
 
 // ScanOptions parses the options, which begin at the argument `from`. If ok is
 // false, ScanOptions has replied with an error.
 func (c *Call) ScanOptions(s *Scan, from int) (ok bool) {
 	s.Count, s.found = defaultScanCount, c.Pack[:0]
+	s.room = c.OutLimit - len(c.Out)
 	for at := from; at < len(c.Args); at += 2 {
 		switch arg, more := c.Args[at], at+1 < len(c.Args); {
 		case IsWord(arg, "count") && more:
@@ -66,7 +68,7 @@ func (c *Call) ScanOptions(s *Scan, from int) (ok bool) {
 // Add adds an element to the result if it matches the pattern. If the element
 // has a value, the value is added too.
 func (s *Scan) Add(element []byte, value ...[]byte) {
-	if s.pattern != nil && !glob.Match(s.pattern, element) {
+	if len(s.found) > s.room || s.pattern != nil && !glob.Match(s.pattern, element) {
 		return
 	}
 	s.found = resp.AppendBulk(s.found, element)
@@ -82,7 +84,7 @@ func (c *Call) EndScan(s *Scan, next uint64) {
 	c.Array(2)
 	c.Bulk(strconv.AppendUint(c.Scratch[:0], next, 10))
 	c.Array(s.n)
-	c.Out = append(c.Out, s.found...)
+	c.Encoded(s.found)
 	if s.found != nil {
 		c.RecyclePack(s.found)
 	}
