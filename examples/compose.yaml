@@ -1,5 +1,6 @@
-# Two load machines that send one load, and the NATS server over which they
-# meet. Nobody has run this file with Docker yet: only its syntax is checked.
+# Two load machines that send one load, and the run that they join. The token
+# encrypts their link. Nobody has run this file with Docker yet: only its syntax
+# is checked.
 #
 #   docker build -t slotbench .       # in the root of the repository
 #   cd examples && mkdir -p runs      # Docker would create it as root
@@ -8,19 +9,15 @@
 #
 # The last command returns when the run has ended. The record is in runs/.
 services:
-  nats:
-    image: nats:2
-    command: ["--auth", "${SLOTBENCH_TOKEN:?set a token}"]
   agent:
     image: slotbench
-    command: ["loadgen", "agent", "--join", "nats://nats:4222"]
-    environment: [SLOTBENCH_TOKEN]
-    depends_on: [nats]
+    command: ["loadgen", "agent", "--join", "nats://run:4222"]
+    environment: ["SLOTBENCH_TOKEN=${SLOTBENCH_TOKEN:?set a token}"]
     deploy:
       replicas: 2
   run:
     image: slotbench
-    command: ["loadgen", "run", "--join", "nats://nats:4222", "--agents", "2",
+    command: ["loadgen", "run", "--listen", ":4222", "--agents", "2",
               "--target", "${TARGET:?set the address of a cluster}"]
     environment: [SLOTBENCH_TOKEN]
     depends_on: [agent]

@@ -1,6 +1,7 @@
-# NATS, four load machines that send one load, and a job for the run. Nobody has
-# run this file on a cluster yet: only its syntax is checked. Replace the image
-# slotbench by one that your nodes can pull, and the address of --target.
+# Four load machines that send one load, and a job for the run that they join. The
+# token encrypts their link. Nobody has run this file on a cluster yet: only its
+# syntax is checked. Replace the image slotbench by one that your nodes can pull,
+# and the address of --target.
 #
 #   kubectl create secret generic slotbench --from-literal=token=$(openssl rand -hex 16)
 #   kubectl apply -f kubernetes.yaml
@@ -8,31 +9,11 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: slotbench-nats
+  name: slotbench-run
 spec:
-  selector: {app: slotbench-nats}
+  selector: {app: slotbench-run}
   ports:
     - port: 4222
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: slotbench-nats
-spec:
-  selector:
-    matchLabels: {app: slotbench-nats}
-  template:
-    metadata:
-      labels: {app: slotbench-nats}
-    spec:
-      containers:
-        - name: nats
-          image: nats:2
-          args: ["--auth", "$(SLOTBENCH_TOKEN)"]
-          env:
-            - name: SLOTBENCH_TOKEN
-              valueFrom:
-                secretKeyRef: {name: slotbench, key: token}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -55,7 +36,7 @@ spec:
       containers:
         - name: agent
           image: slotbench
-          command: ["loadgen", "agent", "--join", "nats://slotbench-nats:4222"]
+          command: ["loadgen", "agent", "--join", "nats://slotbench-run:4222"]
           env:
             - name: SLOTBENCH_TOKEN
               valueFrom:
@@ -70,12 +51,14 @@ metadata:
 spec:
   backoffLimit: 0
   template:
+    metadata:
+      labels: {app: slotbench-run}
     spec:
       restartPolicy: Never
       containers:
         - name: run
           image: slotbench
-          command: ["loadgen", "run", "--join", "nats://slotbench-nats:4222", "--agents", "4"]
+          command: ["loadgen", "run", "--listen", ":4222", "--agents", "4"]
           args: ["--target", "redis://my-cluster:6379", "--details"]
           env:
             - name: SLOTBENCH_TOKEN

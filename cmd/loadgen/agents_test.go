@@ -227,6 +227,7 @@ func TestInvalidLinkFlagsAreRefused(t *testing.T) {
 		{[]string{"run", "--agents", "2"}, "--listen or --join"},
 		{[]string{"run", "--listen", ":4222"}, "a token or client certificates"},
 		{[]string{"run", "--join", "nats://192.0.2.1"}, "a token or TLS"},
+		{[]string{"run", "--listen", "127.0.0.1:0", "--token", "fifteen-letters"}, "fewer than 16 characters"},
 		{[]string{"run", "--join", "http://127.0.0.1"}, "want nats://"},
 		{[]string{"run", "--join", "nats://127.0.0.1", "--listen", "127.0.0.1:1"}, "either"},
 		{[]string{"run", "--join", "nats://127.0.0.1", "--agents", "9", "--connections", "3"}, "--connections 3"},

@@ -145,7 +145,13 @@ type testGroup struct {
 // to every message.
 func gather(t *testing.T, pace Pace, delays ...time.Duration) *testGroup {
 	t.Helper()
-	link, err := Open(LinkOptions{Listen: "127.0.0.1:0", Token: "secret", Pace: pace})
+	return gatherWithToken(t, "", pace, delays...)
+}
+
+// gatherWithToken is like gather, but all machines have a token, whose key takes long to derive.
+func gatherWithToken(t *testing.T, token string, pace Pace, delays ...time.Duration) *testGroup {
+	t.Helper()
+	link, err := Open(LinkOptions{Listen: "127.0.0.1:0", Token: token, Pace: pace})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +169,7 @@ func gather(t *testing.T, pace Pace, delays ...time.Duration) *testGroup {
 		f.proxies = append(f.proxies, testkit.Proxy(t, link.Addr(), tcpproxy.Options{Delay: delay, OnConnect: onConnect}))
 		worker := newFakeWorker()
 		f.workers = append(f.workers, worker)
-		agent, err := Open(LinkOptions{Join: "nats://" + f.proxies[i].Addr(), Token: "secret", Pace: pace})
+		agent, err := Open(LinkOptions{Join: "nats://" + f.proxies[i].Addr(), Token: token, Pace: pace})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -420,9 +426,6 @@ func TestAgentsAreRefused(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "agent a: cannot reach it") {
 		t.Error(err)
 	}
-	if _, err := Open(LinkOptions{Join: "nats://" + f.proxies[0].Addr(), Token: "wrong", Pace: quick}); err == nil {
-		t.Error("a wrong token was accepted")
-	}
 }
 
 // TestAnAgentOutlivesRefusals connects an agent to a server that expects
@@ -431,11 +434,11 @@ func TestAgentsAreRefused(t *testing.T) {
 func TestAnAgentOutlivesRefusals(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	f := gather(t, quick, 0)
+	f := gatherWithToken(t, rightToken, quick, 0)
 	if err := f.group.Close(); err != nil {
 		t.Fatal(err)
 	}
-	other, err := Open(LinkOptions{Listen: "127.0.0.1:0", Token: "another", Pace: quick})
+	other, err := Open(LinkOptions{Listen: "127.0.0.1:0", Token: wrongToken, Pace: quick})
 	if err != nil {
 		t.Fatal(err)
 	}

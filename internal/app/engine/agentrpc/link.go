@@ -12,6 +12,15 @@
 // Every process has a monotonic clock. The coordinator uses round trips to
 // measure each clock's offset from its own. The timestamps of a run do not
 // depend on wall clocks.
+//
+// The messages hold passwords, keys and recorded values, so beyond loopback a link
+// always uses TLS. It has one of three forms:
+//
+//	nats:// with a token     both sides prove that they know the token, and neither sends it
+//	tls://, or certificates  the server's certificate is verified, and then it gets the token, if any
+//	nats:// with neither     clear text, on loopback only
+//
+// The options alone choose the form. Nothing that a server says can weaken it.
 package agentrpc
 
 import (
@@ -45,21 +54,29 @@ const (
 type LinkOptions struct {
 	Join   string      // URL of a NATS server to connect to, or ""
 	Listen string      // HOST:PORT at which this process runs a NATS server, or ""
-	Token  string      // secret that the server requires, or ""
-	Server *tls.Config // TLS for the server in this process; nil: no TLS
-	Client *tls.Config // requires TLS of another server; nil: only tls:// does, with the system's certificates
+	Token  string      // secret that all machines share, or ""
+	Server *tls.Config // TLS for the server in this process; nil: only a token brings TLS
+	Client *tls.Config // the certificates for joining a server; nil: tls:// uses those of the system
 	Pace   Pace        // zero value: DefaultPace
 	// Retry is called while the other server does not answer, and reports whether to
 	// try again. If it is nil, there is one attempt.
 	Retry func(error) bool
+	// Refused is told when an open link meets a peer with which it cannot agree: a machine that
+	// fails to join the server in this process, or a server that cannot be joined again. It is
+	// called on another goroutine, at most once in refusalInterval, and may be nil.
+	Refused func(error)
 }
 
 // Validate returns an error if the options are invalid or unsafe. If other
 // machines can reach the NATS server, it must require a token or a certificate,
-// because everyone who connects to it can control the agents.
+// because everyone who connects to it can control the agents. Nothing may
+// be sent to another machine without TLS.
 func (o *LinkOptions) Validate() error {
 	if (o.Join == "") == (o.Listen == "") {
 		return errors.New("either join a NATS server or listen for agents")
+	}
+	if o.provesToken() && len(o.Token) < MinTokenBytes {
+		return fmt.Errorf("the token has fewer than %d characters, and could be guessed: make one with \"openssl rand -hex 16\"", MinTokenBytes)
 	}
 	if o.Listen != "" {
 		host, port, err := o.address()
@@ -75,10 +92,28 @@ func (o *LinkOptions) Validate() error {
 	if err != nil {
 		return err
 	}
-	if o.Token == "" && u.User == nil && u.Scheme != "tls" && !IsLoopback(u.Hostname()) {
+	switch {
+	case u.Scheme == "tls" || o.provesToken() || IsLoopback(u.Hostname()):
+		return nil
+	case u.User != nil:
+		return fmt.Errorf("%s is another machine, and would get the URL's credentials in clear text: "+
+			"use tls://, or, if a loadgen listens there, give the token apart from the URL", u.Host)
+	default:
 		return fmt.Errorf("%s is another machine: a token or TLS is required", u.Host)
 	}
-	return nil
+}
+
+// provesToken reports whether the link's TLS comes from the token. It does unless there are
+// certificates, or the URL has credentials for somebody else's server.
+func (o *LinkOptions) provesToken() bool {
+	if o.Token == "" {
+		return false
+	}
+	if o.Listen != "" {
+		return o.Server == nil
+	}
+	u, err := o.url()
+	return err == nil && u.Scheme == "nats" && u.User == nil
 }
 
 // verified reports whether the server in this process requires a certificate
@@ -140,43 +175,68 @@ func Open(o LinkOptions) (*Link, error) {
 	if o.Pace == (Pace{}) {
 		o.Pace = DefaultPace()
 	}
-	options := []nats.Option{
+	if o.Listen != "" {
+		return openOwn(o)
+	}
+	return openOther(o)
+}
+
+// clientOptions returns the options that every connection to a NATS server has.
+func clientOptions() []nats.Option {
+	return []nats.Option{
 		nats.Name("loadgen"), nats.Timeout(connectTimeout), nats.MaxReconnects(-1), nats.ReconnectWait(reconnectWait),
 		nats.ReconnectJitter(0, 0), nats.PingInterval(pingInterval), nats.MaxPingsOutstanding(3),
-		nats.IgnoreDiscoveredServers(), nats.Token(o.Token),
+		nats.IgnoreDiscoveredServers(),
 		nats.IgnoreAuthErrorAbort(), // without this, the connection would end for good after two refusals, for example from a server that starts with an old token
 	}
-	if o.Listen == "" {
-		u, err := o.url()
+}
+
+// openOther connects to a server in another process.
+func openOther(o LinkOptions) (*Link, error) {
+	u, err := o.url()
+	if err != nil {
+		return nil, err
+	}
+	options := clientOptions()
+	switch {
+	case o.provesToken():
+		config, err := tokenTLS(o.Token)
 		if err != nil {
 			return nil, err
 		}
-		if o.Client != nil {
-			options = append(options, nats.Secure(o.Client))
-		}
-		conn, err := connect(u.String(), options, o.Retry)
-		if err != nil {
-			return nil, fmt.Errorf("NATS server %s: %w", u.Host, err)
-		}
-		return &Link{conn: conn, pace: o.Pace}, nil
+		options = append(options, nats.Secure(config))
+	case o.Client != nil:
+		options = append(options, nats.Secure(o.Client), nats.Token(o.Token))
+	case u.Scheme == "tls":
+		options = append(options, nats.Token(o.Token))
 	}
+	failure := func(err error) error { return fmt.Errorf("NATS server %s: %w", u.Host, o.explain(err)) }
+	report := o.refusalReporter()
+	options = append(options, nats.ReconnectErrHandler(func(_ *nats.Conn, err error) {
+		if isRefusal(err) {
+			report(failure(err))
+		}
+	}))
+	conn, err := connect(u.String(), options, o.Retry)
+	if err != nil {
+		return nil, failure(err)
+	}
+	return &Link{conn: conn, pace: o.Pace}, nil
+}
+
+// openOwn starts a server in this process, and connects to it.
+func openOwn(o LinkOptions) (*Link, error) {
 	own, err := listen(o)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := nats.Connect("", append(options, nats.InProcessServer(own))...)
+	conn, err := nats.Connect("", append(clientOptions(), nats.InProcessServer(own), nats.Token(o.Token))...)
 	if err != nil {
 		own.Shutdown()
 		return nil, fmt.Errorf("own NATS server: %w", err)
 	}
 	return &Link{conn: conn, own: own, pace: o.Pace}, nil
 }
-
-// The reasons for which a server that answers cannot be joined.
-var (
-	ErrNoTLS   = nats.ErrSecureConnWanted
-	ErrRefused = nats.ErrAuthorization
-)
 
 // connect connects to a server, which may not have started yet.
 func connect(url string, options []nats.Option, retry func(error) bool) (*nats.Conn, error) {
@@ -202,13 +262,25 @@ func listen(o LinkOptions) (*server.Server, error) {
 		return nil, err
 	}
 	port = cmp.Or(port, server.RANDOM_PORT)
-	own, err := server.NewServer(&server.Options{
-		ServerName: "loadgen", Host: host, Port: port, NoLog: true, NoSigs: true, Authorization: o.Token,
-		TLS: o.Server != nil, TLSConfig: o.Server, TLSVerify: o.verified(), PingInterval: pingInterval, MaxPingsOut: 3,
-	})
+	options := &server.Options{
+		ServerName: "loadgen", Host: host, Port: port, NoLog: true, NoSigs: true,
+		TLSTimeout: connectTimeout.Seconds(), PingInterval: pingInterval, MaxPingsOut: 3,
+	}
+	if o.provesToken() {
+		if options.TLSConfig, err = tokenTLS(o.Token); err != nil {
+			return nil, err
+		}
+	} else {
+		options.TLSConfig = o.Server
+		options.TLSVerify = o.verified()
+		options.Authorization = o.Token
+	}
+	options.TLS = options.TLSConfig != nil
+	own, err := server.NewServer(options)
 	if err != nil {
 		return nil, err
 	}
+	own.SetLogger(handshakeLog{o.refusalReporter()}, false, false)
 	own.Start()
 	if !own.ReadyForConnections(connectTimeout) {
 		own.Shutdown()

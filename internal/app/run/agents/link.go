@@ -115,6 +115,7 @@ func (o *Link) open(ctx context.Context, say Say, joining string) (*agentrpc.Lin
 		once.Do(func() { say("waiting for %s (%v)", o.HideToken([]string{o.Join})[0], why) })
 		return ctx.Err() == nil
 	}
+	options.Refused = func(why error) { say("%v%s", why, remedy(why)) }
 	link, err := agentrpc.Open(options)
 	if err != nil {
 		return nil, fmt.Errorf("%w%s", err, remedy(err))
@@ -128,14 +129,27 @@ func (o *Link) open(ctx context.Context, say Say, joining string) (*agentrpc.Lin
 	return link, nil
 }
 
+// foreignRemedy says how to join a NATS server that does not run in loadgen.
+const foreignRemedy = "Any other NATS server needs tls://; on loopback, it may instead have no token, or one in the URL: nats://TOKEN@127.0.0.1"
+
 // remedy returns the advice for an error in joining a server, or "".
 func remedy(err error) string {
 	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
 	switch {
 	case errors.Is(err, agentrpc.ErrNoTLS):
 		return "; tls:// and the --link-… flags require TLS: give the listening machine --link-cert and --link-key"
+	case errors.Is(err, agentrpc.ErrNoProof):
+		return "; a loadgen there needs the same version and the same " + TokenVariable + ". " + foreignRemedy
 	case errors.Is(err, agentrpc.ErrRefused):
-		return "; set " + TokenVariable + " or --token to the server's token"
+		return "; set " + TokenVariable + " or --token to the server's token. " + foreignRemedy
+	case errors.Is(err, agentrpc.ErrOtherToken):
+		return "; set " + TokenVariable + " or --token to the same text on all machines"
+	case errors.Is(err, agentrpc.ErrOwnCertificate):
+		return "; join with tls://, and with --link-ca if this machine does not trust the certificate"
+	case errors.Is(err, agentrpc.ErrTokenWanted):
+		return "; set " + TokenVariable + " or --token to it, and join with nats://HOST:PORT, without --link-… flags"
+	case errors.Is(err, agentrpc.ErrNotAdmitted):
+		return "; it needs the same version of loadgen, and the same token or matching certificates"
 	case untrusted:
 		return "; name the certificate to trust with --link-ca"
 	}
