@@ -19,6 +19,7 @@ import (
 // complete derives what follows from the record alone.
 func (r *Record) complete() {
 	r.Totals.deriveLowerBounds()
+	r.hideCommands()
 	if r.Notices == nil {
 		r.Notices = r.AllNotices()
 	}

@@ -49,7 +49,7 @@ type HotSlot struct {
 // HotTag is a hash tag with many operations. If Skew.TagsOneIn is above 1, its
 // figures are estimates: the counts in the sample, times TagsOneIn.
 type HotTag struct {
-	Tag   string  `json:"tag"` // the tag itself, or a quoted Go string if it is not printable
+	Tag   string  `json:"tag"` // the tag itself, or a quoted Go string if it is not printable; "": not stored
 	Slot  int     `json:"slot"`
 	Ops   int64   `json:"ops"` // an upper bound; the sample's count is at least Ops-Error
 	Error int64   `json:"error"`

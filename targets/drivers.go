@@ -7,12 +7,14 @@ import (
 	"maps"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
 
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/nodeidentity"
 )
 
@@ -51,11 +53,20 @@ const (
 	ClassWrongNode   = "wrong-node" // the address led to another node than the one that the cluster announces there
 	ClassProtocol    = "protocol"   // the reply was not RESP, or no request was waiting for it
 	ClassQueue       = "queue-full"
-	ClassOther       = "other-error"
+	ClassOther       = discreet.OtherKind
 
 	// MaxClassBytes is the maximum length of a class taken from an error reply.
 	MaxClassBytes = 32
 )
+
+// ownClasses lists the classes that a driver or a workload gives to a failed request.
+var ownClasses = []string{
+	ClassTimeout, ClassRefused, ClassReset, ClassClosed, ClassConnTimeout, ClassConnFailed, ClassNoFiles, ClassNoPort, ClassUnresolved,
+	ClassWrongNode, ClassProtocol, ClassQueue, request.ClassForeign, request.ClassUnexpected, request.ClassUnreplicated,
+}
+
+// IsOwnClass reports whether a class is known not to come from the text of an error reply.
+func IsOwnClass(class string) bool { return slices.Contains(ownClasses, class) }
 
 // NoPortAdvice explains errors of the class ClassNoPort.
 const NoPortAdvice = request.NoPortAdvice

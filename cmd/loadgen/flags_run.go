@@ -96,7 +96,7 @@ func registerClients(f *pflag.FlagSet, o *run.Options) {
 		cli.SetChoices(f, "spin", "on", "off", client.SpinAuto)
 		f.BoolVar(&o.NoJitterProbes, "no-wakers", false, "start no jitter probes, which detect noise from other processes; the run then has no undisturbed.* metrics")
 		f.BoolVar(&o.NoDiagnosis, "no-diagnosis", false, "do not read the nodes' counters and slow logs during the load; slow requests then stay unexplained, and nodes have no series")
-		f.BoolVar(&o.KeyNames, "key-names", false, "name the whole key of a slow command, not only its pattern")
+		f.BoolVar(&o.KeyNames, "key-names", false, "show whole keys, not only their patterns: those of slow commands, and the keys and hash tags of a replay")
 		f.DurationVar(&o.Client.Timeout, "timeout", engine.DefaultTimeout, "how long to wait for an answer; without this flag, a client library keeps its own default")
 		f.DurationVar(&o.Client.ConnectTimeout, "connect-timeout", targets.DefaultConnectTimeout, "how long a client of the default driver waits for its connection and login")
 		f.DurationVar(&o.OutageLimit, "outage-limit", 0, "end the run if no node can be reached for this `time` "+

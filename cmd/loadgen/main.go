@@ -83,12 +83,12 @@ func execute(args []string, stdout, stderr io.Writer) int {
 func (p *program) execute(ctx context.Context, args []string) int {
 	defer p.runner.Close()
 	p.runner.Interrupted = ctx.Done()
-	args, programs, err := run.HidePrograms(args)
+	args, hiddenEvents, err := run.HideEvents(args)
 	if err != nil {
 		fmt.Fprintln(p.stderr, "loadgen:", err)
 		return exitUsage
 	}
-	p.runner.Programs = programs
+	p.runner.HiddenEvents = hiddenEvents
 	root := newRoot(p)
 	p.commandLine = append(os.Args[:1:1], args...)
 	p.args = cli.SpellOutHost(root, args)

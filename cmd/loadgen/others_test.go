@@ -126,7 +126,7 @@ var runsBesideKeys = []besideKeys{
 	{name: "their prefix is a pattern", flags: underPrefix + "[a]*", refusal: `holds the key "[a]*queue:1"`},
 
 	{name: "trace", trace: `"DEL" "processing"` + "\n" + `"SUNIONSTORE" "queue:7" "none"`, flags: "--allow-data"},
-	{name: "trace, empty prefix", trace: `"LLEN" "7"` + "\n" + `"DEL" "queue:7"`, flags: underPrefix, refusal: namesTheirs},
+	{name: "trace, empty prefix", trace: `"LLEN" "7"` + "\n" + `"DEL" "queue:7"`, flags: underPrefix, refusal: `holds the key "queue:*" in slot`},
 	{name: "trace, empty prefix, other names", trace: `"LLEN" "7"` + "\n" + `"SET" "new" "1"`, flags: underPrefix},
 	{name: "trace with scripts", flags: "--allow-data", trace: fmt.Sprintf(
 		`"EVAL" %q "1" "k"`+"\n"+`"EVAL" %q "1" "k" "processing"`+"\n"+`"EVALSHA" "%x" "1" "k" "7"`,

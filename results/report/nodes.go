@@ -152,6 +152,9 @@ func hottestSlots(all []results.HotSlot) string {
 
 func hottestTags(all []results.HotTag) string {
 	return strings.Join(lists.Map(all[:min(maxExamples, len(all))], func(h results.HotTag) string {
+		if h.Tag == "" {
+			return fmt.Sprintf("one in slot %d (%s)", h.Slot, human.Percent(h.Share))
+		}
 		return fmt.Sprintf("{%s} (%s, slot %d)", h.Tag, human.Percent(h.Share), h.Slot)
 	}), ", ")
 }

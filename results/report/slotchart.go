@@ -67,7 +67,7 @@ func slotOwners(rec *results.Record, ranges func(results.Node) []results.SlotRan
 func slotTags(k results.Skew) map[int]string {
 	names := map[int]string{}
 	for _, h := range k.HottestTags {
-		if h.Slot >= 0 && h.Slot < len(k.Slots) && 2*(h.Ops-h.Error) > k.Slots[h.Slot] {
+		if h.Tag != "" && h.Slot >= 0 && h.Slot < len(k.Slots) && 2*(h.Ops-h.Error) > k.Slots[h.Slot] {
 			names[h.Slot] = "{" + h.Tag + "}"
 		}
 	}

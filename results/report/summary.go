@@ -175,7 +175,9 @@ func nextSteps(rec *results.Record) (steps []string) {
 	}
 	if hot := rec.Skew.HottestSlot; len(hot) > 0 && rec.Replay != nil && uneven(rec.Skew.Ops) { // only a replayed trace has the user's own keys
 		text := fmt.Sprintf("look at the hottest slot, %d, with %s of the operations", hot[0].Slot, human.Percent(hot[0].Share))
-		if tags := rec.Skew.HottestTags; len(tags) > 0 {
+		if tags := rec.Skew.HottestTags; len(tags) > 0 && tags[0].Tag == "" {
+			text += fmt.Sprintf(", and at the hottest hash tag, with %s, which --key-names shows", human.Percent(tags[0].Share))
+		} else if len(tags) > 0 {
 			text += fmt.Sprintf(", and at the hottest hash tag, {%s}, with %s", tags[0].Tag, human.Percent(tags[0].Share))
 		}
 		steps = append(steps, text)

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -82,7 +83,17 @@ func (r *SlotRanges) UnmarshalText(text []byte) error {
 // UndoCommand is a command that undoes another one.
 type UndoCommand struct {
 	Server string   `json:"server"`
-	Words  []string `json:"words"`
+	Words  []string `json:"words"` // they may hold secrets: show String instead
+}
+
+// String returns the command as it may be shown. Those that remove a function library or an index
+// of a workload keep its name, which is all that they have.
+func (u UndoCommand) String() string {
+	text := strings.Join(u.Words, " ")
+	if strings.HasPrefix(text, "FUNCTION DELETE ") || strings.HasPrefix(text, "FT.DROPINDEX ") {
+		return text
+	}
+	return strings.Join(discreet.Command(u.Words), " ")
 }
 
 // Empty reports whether there is nothing to undo.
@@ -303,7 +314,7 @@ func (c *RunChanges) Lines() []string {
 		lines = append(lines, fmt.Sprintf("a replica took over from %s", name(id)))
 	}
 	for _, u := range c.Commands {
-		lines = append(lines, fmt.Sprintf("%s still needs the command %.200q", name(u.Server), strings.Join(u.Words, " ")))
+		lines = append(lines, fmt.Sprintf("%s still needs the command %.200q", name(u.Server), u))
 	}
 	return lines
 }

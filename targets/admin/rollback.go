@@ -154,7 +154,7 @@ func UndoCommands(ctx context.Context, cluster targets.Cluster, c *RunChanges) O
 		}()
 		if err != nil {
 			left.Commands = slices.Insert(left.Commands, 0, undo)
-			o.Stuck = append(o.Stuck, fmt.Sprintf("%.100q failed: %v", undo.Words, err))
+			o.Stuck = append(o.Stuck, fmt.Sprintf("%.100q failed: %v", undo, redisclient.WithoutReply(err)))
 		}
 	}
 	return o

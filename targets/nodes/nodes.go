@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/nodeidentity"
@@ -373,7 +374,7 @@ func commandName(args []any) string {
 	if len(args) > 1 && (args[0] == "CLUSTER" || args[0] == "DFLYCLUSTER") {
 		return fmt.Sprintf("%v %v", args[0], args[1])
 	}
-	return fmt.Sprint(args[0])
+	return discreet.Command([]string{fmt.Sprint(args[0])})[0]
 }
 
 // AskServing calls ask for each node that owns slots in a topology. The calls

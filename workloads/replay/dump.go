@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/dfs"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -136,7 +137,7 @@ func (d *dispatcher) readDumps(ctx context.Context) error {
 		if restores {
 			kind, version, value := file.Kept()
 			if len(value) > MaxValueBytes {
-				return fmt.Errorf("the key %.100q has %d bytes, more than a server accepts in one RESTORE", e.Key, len(value))
+				return fmt.Errorf("the key %s has %d bytes, more than a server accepts in one RESTORE", discreet.Key(string(e.Key), false), len(value))
 			}
 			payload = rdb.Older(rdb.AppendPayload(payload[:0], kind, version, value))
 			rdb.Widen(payload)

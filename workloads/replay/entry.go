@@ -52,15 +52,6 @@ func faultf(format string, args ...any) error { return fault{fmt.Sprintf(format,
 // by this text.
 type skip string
 
-// snippet returns the beginning of an invalid line for an error message.
-func snippet(line []byte) string {
-	const most = 40
-	if len(line) > most {
-		return fmt.Sprintf("%q…", line[:most])
-	}
-	return fmt.Sprintf("%q", line)
-}
-
 // The Redis commands that replace the operations of cache traces.
 var (
 	wordSet    = []byte("SET")

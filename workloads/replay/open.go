@@ -134,8 +134,8 @@ func unknownFormat(head []byte) error {
 	if what := unpack.ForeignName(head); what != "" {
 		return fmt.Errorf("looks like %s", what)
 	}
-	return fmt.Errorf("the format of this trace is not recognised; it begins with %s: name the format with --trace-format (%s)",
-		snippet(head), strings.Join(Formats()[1:], ", "))
+	return fmt.Errorf("the format of this trace is not recognised: name the format with --trace-format (%s)",
+		strings.Join(Formats()[1:], ", "))
 }
 
 // Rereadable reports whether a file can be read twice. Pipes cannot.

@@ -434,7 +434,7 @@ func TestBadTraces(t *testing.T) {
 	if err != nil || c.Bad != 5 || c.OutOfOrder != 1 || len(c.Faults) != 5 {
 		t.Errorf("unexpected counts or error: %+v, %v", c, err)
 	}
-	for i, want := range []string{`t.csv, line 2: "x" is not a time`, `line 3: operation "steal"`, "line 4: key size 99999999, the limit", "line 5: 3 fields", "line 6: a key of 0 bytes"} {
+	for i, want := range []string{"t.csv, line 2: field 1 is not a time", "line 3: the operation in field 6", "line 4: key size 99999999, the limit", "line 5: 3 fields", "line 6: a key of 0 bytes"} {
 		if !strings.Contains(c.Faults[i], want) {
 			t.Errorf("fault %q, want %q", c.Faults[i], want)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/serverinfo"
@@ -199,14 +200,6 @@ func (l *nodeLog) count(a inspect.Activity) (t tally) {
 	return t
 }
 
-// isErrorCode reports whether servers have a kind of error. No other is shown, since a script can
-// make any value one.
-func isErrorCode(code string) bool {
-	return refusals[code] != "" || isOneOf(code, "ASK", "BUSY", "BUSYGROUP", "BUSYKEY", "CROSSSLOT", "DENIED", "ERR", "EXECABORT",
-		"INVALIDOBJ", "IOERR", "MOVED", "NOAUTH", "NOGROUP", "NOMASTERLINK", "NOPERM", "NOPROTO", "NOSCRIPT", "NOTBUSY",
-		"REDIRECT", "TRYAGAIN", "UNBLOCKED", "UNKILLABLE", "WRONGPASS", "WRONGTYPE")
-}
-
 func usesSince(now, before serverinfo.Info) (commands, errors []use) {
 	for field, line := range now {
 		if line == before[field] {
@@ -220,7 +213,7 @@ func usesSince(now, before serverinfo.Info) (commands, errors []use) {
 			commands = append(commands, use{name: name, calls: growth("calls"), took: time.Duration(growth("usec")) * time.Microsecond})
 		}
 		if code, is := strings.CutPrefix(field, "errorstat_"); is {
-			if !isErrorCode(code) {
+			if discreet.ErrorKind(code) == discreet.OtherKind { // a script's error may begin with a value
 				code = "other"
 			}
 			errors = append(errors, use{name: strings.Clone(code), calls: growth("count")})

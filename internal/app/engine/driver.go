@@ -158,6 +158,9 @@ func (e *engine) sendAsIs(ctx context.Context, load request.Load, sink request.S
 	if e.coordinator != nil && load.StreamSpec != nil {
 		tally, err = e.coordinator.Send(ctx, load, distributed.Phase{Preloaded: e.fillsOnlyPreloaded(), LedgerSlots: e.ledgerSlots(), Hooks: hooks})
 	} else {
+		if e.Replay != nil {
+			load.Sink = sinks.Join(&e.discretion, load.Sink)
+		}
 		tally, err = request.Send(ctx, e.driver, load)
 	}
 	load.NoteLimits(&tally)
@@ -232,6 +235,10 @@ func (e *engine) lostAgents() error {
 	return e.driverFault()
 }
 
+// namesKeys reports whether the record may have whole names of the load's keys, and their hash tags.
+// Those of recorded traffic may identify a user or hold a token.
+func (e *engine) namesKeys() bool { return e.Replay == nil || e.KeyNames }
+
 // errorTexts returns errorExamples as the end of a message, behind a colon.
 func (e *engine) errorTexts(kinds map[string]int64) string {
 	if examples := e.errorExamples(kinds); examples != "" {
@@ -244,7 +251,8 @@ func (e *engine) errorTexts(kinds map[string]int64) string {
 }
 
 // errorExamples quotes the first error reply of each kind, since a kind is only one
-// word, such as ERR. It returns "" if no such error is known.
+// word, such as ERR. It returns "" if no such error is known. Of recorded traffic, it has only what
+// a sinks.Discretion keeps; agents have their own.
 func (e *engine) errorExamples(kinds map[string]int64) string {
 	var quotes map[string]string
 	if e.coordinator != nil {
@@ -252,6 +260,9 @@ func (e *engine) errorExamples(kinds map[string]int64) string {
 	}
 	if listener, ok := e.driver.(targets.Quoter); ok {
 		quotes = listener.Quotes()
+		if e.Replay != nil {
+			quotes = e.discretion.Quotes(quotes)
+		}
 	}
 	var texts []string
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {

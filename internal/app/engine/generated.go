@@ -58,7 +58,7 @@ func (g *generated) traits() traits {
 	w := g.workload
 	t := traits{
 		demand:       preflight.OfWorkload{},
-		spec:         w.Spec(),
+		spec:         w.Spec().WithoutSecrets(),
 		prefix:       g.prefix,
 		commands:     w.Commands(),
 		hidden:       w.Receives(),

@@ -125,7 +125,7 @@ func (r *replayed) removeLogKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	notices, err := replayprep.RemoveStrays(ctx, r.Cluster.Access(), topology, &o)
+	notices, err := replayprep.RemoveStrays(ctx, r.Cluster.Access(), topology, &o, r.KeyNames)
 	r.rec.Notices = notice.Merge(r.rec.Notices, notices)
 	return err
 }
@@ -147,8 +147,10 @@ func (r *replayed) sendAside(ctx context.Context, name string, total int64, t *r
 		return nil, "", err
 	}
 	count := sinks.NewCounter(1)
+	var discretion sinks.Discretion
 	load := request.Load{
-		Streams: streamspec.TraceStreams(t), Recorded: true, Connections: 1, Pipeline: preloadConnections * preloadPipeline, Sink: count,
+		Streams: streamspec.TraceStreams(t), Recorded: true, Connections: 1, Pipeline: preloadConnections * preloadPipeline,
+		Sink:       sinks.Join(&discretion, count),
 		DrainNanos: int64(time.Hour), // the timeout of the requests is the only limit
 	}
 	if perSec := r.statement.PerSec; perSec > 0 {
@@ -172,7 +174,7 @@ func (r *replayed) sendAside(ctx context.Context, name string, total int64, t *r
 	if phase.Errors > 0 {
 		why := slices.Max(slices.Collect(maps.Keys(phase.ErrorKinds)))
 		if quoter, quotes := driver.(targets.Quoter); quotes {
-			why = cmp.Or(quoter.Quotes()[why], why)
+			why = cmp.Or(discretion.Quotes(quoter.Quotes())[why], why)
 		}
 		refusal = fmt.Sprintf("%s of %s failed (%q)", human.Count(phase.Errors), human.Counted(phase.Requests, "command"), why)
 	}

@@ -95,6 +95,7 @@ func (s *Setup) newAgentDriver(access targets.Access, t *slot.Topology) (_ reque
 		ConnectTimeout: s.Client.ConnectTimeout,
 		WaitReplicas:   s.Plan.WaitReplicas, WaitLimit: s.Plan.WaitLimit, GoRedis: s.goRedisOptions(),
 	}
+	out.Spec.Events = nil // only this process runs them, and their commands may hold secrets
 	out.Options.Prefix = s.Plan.Prefix
 	out.Options.Streams = s.Plan.Streams()
 	if access.Primary != nil {

@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/run/rollbacklog"
-	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/app/run/system"
 	"slotbench/targets/admin"
 )
@@ -43,7 +42,7 @@ func (r *Runner) startUndoFile(target *system.Options, dir string) error {
 			return rollbacklog.Remove(path)
 		}
 		file.Changes = c
-		err := rundir.WriteJSON(path, file)
+		err := file.Write(path)
 		r.sendUndoFile(file)
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// HidePrograms finds an exec event only where one belongs. One in another place, such as behind a
+// HideEvents finds an exec event only where one belongs. One in another place, such as behind a
 // misspelled flag or without its quotes, ends in an error that may quote it. It cannot be hidden
 // beforehand, since --name 'exec test' looks the same.
 

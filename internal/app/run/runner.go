@@ -43,8 +43,8 @@ type Runner struct {
 	Machine  host.Machine // whose CPUs --cores divides
 	// Interrupted, once closed, ends the slow parts of Prepare, which has no context. It may be nil.
 	Interrupted <-chan struct{}
-	// Programs holds the exec events that HidePrograms has taken out of the command line. It may be nil.
-	Programs Programs
+	// HiddenEvents holds the events that HideEvents has taken out of the command line. It may be nil.
+	HiddenEvents HiddenEvents
 	// Flags returns the given flags of a run, for its record. It may be nil.
 	Flags func(Options) []results.Flag
 
@@ -84,7 +84,7 @@ func (r *Runner) Part() *Runner {
 	part := NewRunner(quiet{r.Progress})
 	part.Machine = r.Machine
 	part.Flags = r.Flags
-	part.Programs = r.Programs
+	part.HiddenEvents = r.HiddenEvents
 	part.files = r.files
 	part.fixedKeys = r.fixedKeys
 	part.kept = r.kept

@@ -1,13 +1,12 @@
 package timeline
 
 import (
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"path"
 	"regexp"
 	"strings"
 
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/resp"
 )
 
@@ -15,11 +14,9 @@ import (
 // exec event keeps only the name of the program and a digest:
 //
 //	at=5s exec redis-cli -a s3cret ping   ──▶   at=5s exec redis-cli …#7c1e
-//
-// The digest tells the commands of two runs apart. With 16 bits, it cannot confirm a guessed password.
 
 // hiddenMark stands for the arguments of a program, and precedes the digest.
-const hiddenMark = " …#"
+const hiddenMark = " " + discreet.Mark
 
 var (
 	// hiddenScript matches what Hide leaves of a command.
@@ -32,18 +29,16 @@ var (
 	plainAssignment = regexp.MustCompile(`^\w+=[\w./:@,+=-]*$`)
 )
 
-// Hide returns the text of an event as it may be shown and stored. Only that of exec changes.
-func Hide(text string) string {
-	at, kind, rest := cutEvent(text)
-	if kind != string(Exec) || rest == "" || hiddenScript.MatchString(rest) {
-		return text
+// hideScript returns the words after exec as they may be shown and stored.
+func hideScript(rest string) string {
+	if hiddenScript.MatchString(rest) {
+		return rest
 	}
 	script, err := scriptOf(rest)
 	if err != nil {
 		script = rest
 	}
-	digest := sha256.Sum256([]byte(script))
-	return strings.TrimSpace(fmt.Sprintf("%s exec %s%s%x", at, programOf(script), hiddenMark, digest[:2]))
+	return programOf(script) + " " + discreet.Digest([]byte(script))
 }
 
 // scriptOf returns the shell command in the words after exec. Its errors quote none of them.

@@ -33,7 +33,7 @@ func TestParse(t *testing.T) {
 		" at=1s command node=0 run=\"DEBUG SLEEP 1\" undo=none    ": {At: time.Second, Kind: Command, Node: "0", Run: []string{"DEBUG", "SLEEP", "1"}, NoUndo: true},
 	} {
 		got, err := Parse(text)
-		want.Text = strings.TrimSpace(text)
+		want.Text = Hide(strings.TrimSpace(text))
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s:\n got %+v, %v\nwant %+v", text, got, err, want)
 		}
@@ -130,6 +130,12 @@ func FuzzParse(f *testing.F) {
 		if e.Kind == Exec { // its Text lacks the arguments
 			if !hiddenScript.MatchString(e.Text[strings.Index(e.Text, "exec ")+len("exec "):]) {
 				t.Errorf("%q is shown as %q", text, e.Text)
+			}
+			return
+		}
+		if e.Kind == Command && e.Text != strings.TrimSpace(text) { // likewise
+			if _, err := Parse(e.Text); err == nil || Hide(e.Text) != e.Text {
+				t.Errorf("%q is shown as %q, which can be run or changes again", text, e.Text)
 			}
 			return
 		}

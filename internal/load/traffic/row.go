@@ -96,12 +96,12 @@ func layoutOf(line []byte, f *fields) *Layout {
 	return nil
 }
 
-// Parse parses a row with this layout.
+// Parse parses a row with this layout. Its errors quote no field, since in a damaged row any may be a key.
 func (l *Layout) Parse(line []byte) (Row, error) {
 	var f fields
 	n := bytes.Count(line, []byte{','}) + 1
 	if n < l.least {
-		return Row{}, fmt.Errorf("%d fields, want %d at least: %.40q", n, l.least, line)
+		return Row{}, fmt.Errorf("%d fields, want %d at least", n, l.least)
 	}
 	l.split(line, n, &f)
 	if l.op == noColumn { // libCacheSim prints a blank after each comma
@@ -140,7 +140,7 @@ func (l *Layout) row(f *fields) (r Row, err error) {
 	if l.Timed() {
 		var ok bool
 		if r.Nanos, ok = Nanos(f[l.time]); !ok {
-			return r, fmt.Errorf("%.40q is not a time in seconds", f[l.time])
+			return r, fmt.Errorf("field %d is not a time in seconds", l.time+1)
 		}
 	}
 	r.Key = f[l.key]
@@ -149,7 +149,7 @@ func (l *Layout) row(f *fields) (r Row, err error) {
 		r.Op = parseOp(f[l.op])
 	}
 	if r.Op == Unknown {
-		return r, fmt.Errorf("operation %.40q is unknown", f[l.op])
+		return r, fmt.Errorf("the operation in field %d is unknown", l.op+1)
 	}
 	number := func(what string, at int) uint64 {
 		if at == noColumn || len(f[at]) == 0 {
@@ -157,7 +157,7 @@ func (l *Layout) row(f *fields) (r Row, err error) {
 		}
 		n, ok := whole(f[at])
 		if !ok && err == nil {
-			err = fmt.Errorf("%s %.40q is not a whole number", what, f[at])
+			err = fmt.Errorf("the %s in field %d is not a whole number", what, at+1)
 		}
 		return uint64(n)
 	}

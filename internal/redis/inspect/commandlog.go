@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/serverinfo"
 )
@@ -35,34 +36,16 @@ const Renamed = "(renamed command)"
 func (e *LogEntry) hideNewName(info serverinfo.Info) {
 	name, _, _ := strings.Cut(e.Command, " ")
 	listed := info["cmdstat_"+strings.ToLower(name)] != ""
-	if !listed && keyspec.Named(name) == nil && !slices.Contains(containers, name) {
+	if !listed && keyspec.Named(name) == nil && !keyspec.IsKeylessContainer(name) {
 		e.Command = Renamed
 	}
 }
 
-// The limits of what KeyPattern and Script show.
-const (
-	longestPrefix = 24
-	shownOfSHA    = 8
-)
+// shownOfSHA is the length of what Script shows of a SHA-1.
+const shownOfSHA = 8
 
-// KeyPattern returns the entry's key without anything that may identify a user: its first
-// part if that is a word, as in "cart:*". It returns "" if that leaves nothing.
-func (e LogEntry) KeyPattern() string {
-	end := strings.IndexAny(e.Key, ":/|")
-	if end < 0 || end > longestPrefix {
-		return ""
-	}
-	word := strings.TrimPrefix(e.Key[:end], "{")
-	if word == "" || strings.ContainsFunc(word, isNoLetter) {
-		return ""
-	}
-	return e.Key[:end+1] + "*"
-}
-
-func isNoLetter(r rune) bool {
-	return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && r != '_' && r != '-'
-}
+// KeyPattern returns the entry's key without anything that may identify a user, or "".
+func (e LogEntry) KeyPattern() string { return discreet.KeyPattern(e.Key) }
 
 // parseLog returns the entries in a reply to SLOWLOG GET or COMMANDLOG GET, oldest first.
 // It leaves out what has another form.
@@ -107,10 +90,6 @@ func parseLogEntry(row any) (e LogEntry, ok bool) {
 	return e, true
 }
 
-// containers lists the commands without keys whose first argument is a subcommand.
-var containers = []string{"ACL", "CLIENT", "CLUSTER", "COMMAND", "COMMANDLOG", "CONFIG", "DEBUG", "FUNCTION", "LATENCY", "MEMORY",
-	"MODULE", "PUBSUB", "SCRIPT", "SLOWLOG"}
-
 var shaPattern = regexp.MustCompile(`^[0-9a-f]{40}$`)
 
 // describe sets the fields that come from a command's arguments.
@@ -122,7 +101,7 @@ func (e *LogEntry) describe(args [][]byte) {
 		return
 	}
 	switch second := string(args[1]); {
-	case slices.Contains(containers, e.Command):
+	case keyspec.IsKeylessContainer(e.Command):
 		e.Command += " " + strings.ToUpper(second)
 	case e.Command == "KEYS":
 		e.Key = second

@@ -73,9 +73,9 @@ func (f *Findings) addQueue(key string, a *Account, final []byte, out *results.I
 	if isRisked { // only an outage undoes single writes
 		most = max(least, min(q.Added, short+q.UnsureAdded))
 	}
-	text := fmt.Sprintf("%s: lacks %s", Printable(key), human.Counted(least, "job"))
+	text := "lacks " + human.Counted(least, "job")
 	if returned > 0 {
-		text = fmt.Sprintf("%s: has %s too many", Printable(key), human.Counted(least, "job"))
+		text = fmt.Sprintf("has %s too many", human.Counted(least, "job"))
 	}
 	out.Keys++
 	f.countShortfall(key, text, least, most, out)

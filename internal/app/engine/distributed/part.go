@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/removal"
+	"slotbench/internal/app/engine/sinks"
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
@@ -25,8 +26,9 @@ type Part struct {
 	ledger        *consistency.Ledger
 	written       *removal.Written
 	traces        replay.Remote
-	trace         *replay.Trace // of the latest phase; nil: this agent read none
-	notes         *notes        // notes of messages to receivers
+	trace         *replay.Trace     // of the latest phase; nil: this agent read none
+	discretion    *sinks.Discretion // nil until it has sent recorded traffic
+	notes         *notes            // notes of messages to receivers
 }
 
 // NewPart returns one agent's part of a run. index is the agent's number,

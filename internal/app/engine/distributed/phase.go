@@ -178,6 +178,12 @@ func (st *PhaseRun) sinks() request.Sink {
 		}
 		all = append(all, s.written)
 	}
+	if o.Recipe.Trace != nil && s.discretion == nil {
+		s.discretion = &sinks.Discretion{}
+	}
+	if s.discretion != nil { // also in later phases, since the driver keeps its quotes
+		all = sinks.Join(s.discretion, all)
+	}
 	return all
 }
 
@@ -281,6 +287,9 @@ func (st *PhaseRun) Report() ([]byte, error) {
 	}
 	if listener, ok := s.driver.(targets.Quoter); ok {
 		r.Quotes = listener.Quotes()
+		if s.discretion != nil {
+			r.Quotes = s.discretion.Quotes(r.Quotes)
+		}
 	}
 	return encode(&r), errors.Join(recorderErr, censusErr, witnessErr)
 }

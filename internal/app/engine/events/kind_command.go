@@ -4,11 +4,12 @@ import (
 	"context"
 
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/redisclient"
 )
 
 func init() { define(timeline.Command, command{}) }
 
-// command sends a command of the user's to a node, and records the reply.
+// command sends a command of the user's to a node. The reply may hold secrets, and is not kept.
 type command struct{}
 
 func (command) act(ctx context.Context, r *Runner, s *step) error {
@@ -19,13 +20,6 @@ func (command) act(ctx context.Context, r *Runner, s *step) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, actLimit)
 	defer cancel()
-	reply, err := r.target.Cluster.Command(ctx, s.NodeIndex, s.Run...)
-	s.Detail = reply
-	if len(reply) > maxReplyBytes {
-		s.Detail = reply[:maxReplyBytes] + "…"
-	}
-	return err
+	_, err := r.target.Cluster.Command(ctx, s.NodeIndex, s.Run...)
+	return redisclient.WithoutReply(err)
 }
-
-// maxReplyBytes is the length at which a reply is cut off in the record.
-const maxReplyBytes = 200

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/discreet"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 )
@@ -49,6 +50,8 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 	if r.line() != nil { // redis-benchmark has no option for a prefix
 		remedy = "use other names of keys or an empty database, or add --overwrite if such keys may be changed"
 	}
+	_, isRecorded := r.Demand.(OfTrace)
+	namesKeys := !isRecorded || r.KeyNames
 	switch taken, err := finder.find(ctx, r.Prefix, r.Demand.names(s)).Get(); {
 	case err != nil:
 		doubt(fmt.Sprintf("loadgen cannot tell whether the run would overwrite keys (%v)", err), remedy)
@@ -56,7 +59,7 @@ func (s *Statement) findForeignKeys(ctx context.Context) {
 		doubt(fmt.Sprintf("the system holds the key %.100q, which the run may overwrite or delete, "+
 			"and its value does not show that an earlier run wrote it", *taken), remedy)
 	case taken != nil:
-		doubt(fmt.Sprintf("the system holds the key %.100q, which the run may overwrite or delete", *taken), remedy)
+		doubt(fmt.Sprintf("the system holds the key %s, which the run may overwrite or delete", discreet.Key(*taken, namesKeys)), remedy)
 	}
 	s.scanned = finder.scanned
 }

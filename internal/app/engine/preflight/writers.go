@@ -18,10 +18,11 @@ func (s *Statement) findWriters(ctx context.Context) {
 	}
 	_, isTrace := r.Demand.(OfTrace)
 	o := writers.Options{
+		KeyNames:     r.KeyNames,
 		Prefix:       r.Prefix,
 		Unconfined:   s.Writes && (r.Unprefixed || r.Prefix == "" || len(r.doubts(ctx, r.Workload.Reach())) > 0),
 		SharedPrefix: r.GivenPrefix,
-		UsesGroups:   (isTrace && s.Writes) || writers.UsesGroups(slices.Concat(r.Workload.Commands(), r.Workload.Scripts(), r.Events)),
+		UsesGroups:   (isTrace && s.Writes) || writers.UsesGroups(slices.Concat(r.Workload.Commands(), r.Workload.Scripts(), r.EventWords)),
 		KeysVanish:   r.LosesKeys || r.AllowEviction,
 		AllowUnknown: r.Overwrite,
 		LockWrites:   r.LockWrites,

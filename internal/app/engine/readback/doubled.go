@@ -51,7 +51,7 @@ func (r *Reading) findDoubled(ctx context.Context, findings *consistency.Finding
 			for _, key := range doubled(lists[s]) {
 				out.Doubled++
 				findings.Count(key, consistency.Damage{Doubled: 1})
-				consistency.Example(out, fmt.Sprintf("%s: on two primaries", consistency.Printable(key)))
+				findings.Example(out, key, "on two primaries")
 			}
 		}
 	}

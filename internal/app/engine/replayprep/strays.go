@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/redis/walk"
@@ -22,7 +23,8 @@ var keysUnexplained = notice.Define("replay_keys_unexplained", notice.Warning)
 // RemoveStrays looks for keys that scripts have named otherwise than in the recording, on a target
 // that was empty, and on which the replay may use any name. It deletes those with a pattern that the
 // scripts write. Any other key stays, with a notice, since another client may have written it.
-func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, o *replay.Options) (notice.List, error) {
+// With keyNames, the notice has its whole name.
+func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, o *replay.Options, keyNames bool) (notice.List, error) {
 	databases := []int{access.DB}
 	if o.Databases {
 		databases = o.Survey.Databases
@@ -44,8 +46,8 @@ func RemoveStrays(ctx context.Context, access targets.Access, t *slot.Topology, 
 	})
 	var notices notice.List
 	if other := slices.Max(others); other != "" {
-		notices.Addf(keysUnexplained, "the system was empty, and now holds keys such as %.100q; "+
-			"they stay, because the recording does not show whether its scripts or another client wrote them", other)
+		notices.Addf(keysUnexplained, "the system was empty, and now holds keys such as %s; "+
+			"they stay, because the recording does not show whether its scripts or another client wrote them", discreet.Key(other, keyNames))
 	}
 	return notices, err
 }

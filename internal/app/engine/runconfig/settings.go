@@ -56,7 +56,8 @@ type Settings struct {
 	// NoJitterProbes keeps an open loop from starting jitter probes.
 	NoJitterProbes bool
 	// NoDiagnosis keeps the run from reading the nodes during the load, and from explaining
-	// slow requests. KeyNames lets the explanation name whole keys instead of patterns.
+	// slow requests. KeyNames lets the explanation name whole keys instead of patterns, and the
+	// record of a replay its keys and hash tags.
 	NoDiagnosis bool
 	KeyNames    bool
 	// ByClient adds the requests of each client to the record. The load must have a stream

@@ -1,6 +1,6 @@
 // Package sinks holds small recorders of requests that a run and its agents
-// share: a counter, a digest, a clock, and ways to combine them. Each keeps one
-// shard for each worker, and takes no lock.
+// share: a counter, a digest, a clock, a filter for errors, and ways to combine them.
+// None takes a lock for a request that succeeds.
 package sinks
 
 import (

@@ -19,6 +19,7 @@ import (
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/targets/admin"
@@ -40,6 +41,7 @@ type Options struct {
 	UsesGroups   bool   // its load may send commands of consumer groups
 	KeysVanish   bool   // its keys may expire or be evicted
 	AllowUnknown bool   // Check objects only to writes that it has seen
+	KeyNames     bool   // errors name whole keys, and not only their patterns
 
 	LockWrites func() int64 // how often the run has stored its locks; nil: never
 }
@@ -201,25 +203,26 @@ func (g *Guard) judge(ctx context.Context) error {
 
 // findWrites holds the changes to other keys against the number of keys that have vanished by themselves.
 func (o Options) findWrites(ctx context.Context, t *tracking) error {
-	changes, key := t.changed()
+	changes, changed := t.changed()
+	key := discreet.Key(changed, o.KeyNames)
 	c, err := t.counted(ctx)
 	vanished := c.vanishedKeys + c.expiredFields
 	switch {
 	case err != nil:
 		return err
 	case changes > vanished && vanished == 0:
-		return fmt.Errorf("%w (the key %.60q has changed; %s in all)", ErrFound, key, human.Counted(changes, "change"))
+		return fmt.Errorf("%w (the key %s has changed; %s in all)", ErrFound, key, human.Counted(changes, "change"))
 	case changes > vanished:
-		return fmt.Errorf("%w (keys such as %.60q changed %d times, and only %d expired or were evicted)", ErrFound, key, changes, vanished)
+		return fmt.Errorf("%w (keys such as %s changed %d times, and only %d expired or were evicted)", ErrFound, key, changes, vanished)
 	case c.groupCalls > 0 && !(o.UsesGroups && t.underLoad):
 		return fmt.Errorf("%w (%s of consumer groups, such as XREADGROUP or XACK)", ErrFound, human.Counted(c.groupCalls, "command"))
 	case changes > c.vanishedKeys:
 		if written := t.changedNonHash(ctx); written != "" {
-			return fmt.Errorf("%w (the key %.60q has changed)", ErrFound, written)
+			return fmt.Errorf("%w (the key %s has changed)", ErrFound, discreet.Key(written, o.KeyNames))
 		}
-		return fmt.Errorf("keys such as %.60q have changed, perhaps because hash fields expired", key)
+		return fmt.Errorf("keys such as %s have changed, perhaps because hash fields expired", key)
 	case changes > 0 && o.KeysVanish && t.underLoad:
-		return fmt.Errorf("the key %.60q has changed, perhaps by expiry or eviction", key)
+		return fmt.Errorf("the key %s has changed, perhaps by expiry or eviction", key)
 	}
 	return nil
 }

@@ -194,7 +194,7 @@ func TestHandover(t *testing.T) {
 		{"SET order 1;SET own:1 1;SET bill 1", "another:1", `"order" has changed; 2 changes`},
 		{"SET order 1", addr, ""}, // the order had no effect
 	} {
-		g := guardAt(t, "redis://"+addr, Options{})
+		g := guardAt(t, "redis://"+addr, Options{KeyNames: true})
 		g.loaded = true
 		if err := g.BeginHandover(t.Context()); err != nil {
 			t.Fatal(err)

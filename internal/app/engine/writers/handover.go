@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"slotbench/internal/redis/discreet"
 )
 
 // handover is the watch on a primary from the order of a failover until it is a replica.
@@ -54,7 +56,7 @@ func (g *Guard) EndHandover(ctx context.Context, primary string) error {
 	case errors.Is(seen, ErrFound):
 		return fmt.Errorf("%s discards what it gets after the promotion, and there %w", h.primary, seen)
 	case seen != nil && changes > 0 && !g.o.AllowUnknown:
-		return fmt.Errorf("%s discards what it gets after the promotion, and there %.60q has changed (%w)", h.primary, key, seen)
+		return fmt.Errorf("%s discards what it gets after the promotion, and there %s has changed (%w)", h.primary, discreet.Key(key, g.o.KeyNames), seen)
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/agents"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/shell"
@@ -78,6 +79,7 @@ func (e *Experiment) fileDigests() map[string]string {
 // release says nothing, so both lines are read by this one.
 func (e *Experiment) isAskedBy(command []string) bool {
 	identityOf := func(command []string) (string, error) {
+		command, _, _ = run.HideEvents(command) // older releases stored the commands of events whole
 		described, err := e.Parse(command)
 		if err != nil {
 			return "", err
@@ -155,6 +157,6 @@ func loadOf(spec workloads.Spec) []byte {
 	spec.Departs = ""
 	spec.Doubts = nil
 	spec.Prefix = ""
-	text, _ := json.Marshal(spec) // it was read from YAML or JSON
+	text, _ := json.Marshal(spec.WithoutSecrets()) // it was read from YAML or JSON
 	return text
 }

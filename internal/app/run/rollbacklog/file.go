@@ -20,6 +20,7 @@ import (
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/outfile"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -74,6 +75,19 @@ func For(o *system.Options) (*File, error) {
 		}
 	}
 	return file, nil
+}
+
+// Write replaces an undo file atomically. Only its owner may read it, since a rollback after
+// a crash needs the whole undo commands of events, which may hold secrets.
+func (f *File) Write(path string) error {
+	text, err := json.MarshalIndent(f, "", "  ")
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return fmt.Errorf("run folder: %w", err)
+	}
+	return outfile.Write(path, append(text, '\n'), 0o600)
 }
 
 // Remove removes an undo file, if it exists.

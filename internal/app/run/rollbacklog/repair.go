@@ -42,7 +42,7 @@ func Repair(ctx context.Context, file *File, path string, say func(text string))
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
 	if stuck := file.RollBack(ctx, cluster, say); stuck != nil {
-		if err := rundir.WriteJSON(path, file); err != nil {
+		if err := file.Write(path); err != nil {
 			stuck = fmt.Errorf("%w; %w", stuck, err)
 		}
 		return fmt.Errorf("not everything could be restored: %w; fix this, then run: %s", stuck, RepairCommand(path))

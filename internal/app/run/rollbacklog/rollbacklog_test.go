@@ -52,7 +52,7 @@ func write(t *testing.T, dir string, target system.Options, changes admin.RunCha
 	changes.Schema = admin.ChangesSchema
 	file.Changes = &changes
 	path = filepath.Join(dir, rollbacklog.FileName)
-	if err := errors.Join(os.MkdirAll(dir, 0o700), rundir.WriteJSON(path, file)); err != nil {
+	if err := errors.Join(os.MkdirAll(dir, 0o700), file.Write(path)); err != nil {
 		t.Fatal(err)
 	}
 	return path

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/discreet"
 )
 
 // describe says in a few words what a step did that has set no detail, and took some seconds.
@@ -20,7 +21,7 @@ func (s *StepFacts) describe(seconds float64) string {
 	case timeline.Failover:
 		return "ordered; a replica took its place"
 	case timeline.Command:
-		return strings.Join(s.Run, " ")
+		return strings.Join(discreet.Command(s.Run), " ")
 	case timeline.Exec:
 		return "its output is in " + filepath.Base(s.Log)
 	case timeline.Stop:

@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/keyspec"
 )
 
@@ -24,7 +25,7 @@ func (p *planner) command(s *Step) (err error) {
 func commandRisk(_ targetstate.Target, s *Step) string {
 	for _, words := range [][]string{s.Run, s.Undo} {
 		if words != nil && !keepsData(lists.Map(words, func(word string) []byte { return []byte(word) })) {
-			return fmt.Sprintf(", depending on what %s does: loadgen sends it unchecked", strings.ToUpper(words[0]))
+			return fmt.Sprintf(", depending on what %s does: loadgen sends it unchecked", discreet.Name(words[0]))
 		}
 	}
 	return ""

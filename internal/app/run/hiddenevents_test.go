@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/load/timeline"
 )
 
-func TestHidePrograms(t *testing.T) {
+func TestHideEvents(t *testing.T) {
 	const event = "exec redis-cli -a s3cret ping"
 	shown := timeline.Hide(event)
 	for _, c := range []struct{ typed, want []string }{
@@ -21,7 +21,7 @@ func TestHidePrograms(t *testing.T) {
 		{[]string{`--vary=event="migrate slots=1,2", ` + event}, []string{`--vary=event="migrate slots=1,2",` + shown}},
 		{[]string{"--vs=--event '" + event + "'"}, []string{"--vs=--event '" + shown + "'"}},
 	} {
-		hidden, programs, err := HidePrograms(c.typed)
+		hidden, programs, err := HideEvents(c.typed)
 		if err != nil || !slices.Equal(hidden, c.want) {
 			t.Errorf("%q becomes %q (%v), want %q", c.typed, hidden, err, c.want)
 		}
@@ -30,10 +30,10 @@ func TestHidePrograms(t *testing.T) {
 		}
 	}
 	others := []string{"--name", "exec test", "--command", "exec", "--event", "at=1s kill node=0", `local:redis --event "command node=0 run=exec"`}
-	if hidden, programs, err := HidePrograms(others); err != nil || !slices.Equal(hidden, others) || len(programs) > 0 {
+	if hidden, programs, err := HideEvents(others); err != nil || !slices.Equal(hidden, others) || len(programs) > 0 {
 		t.Errorf("a line without a program becomes %q, %v", hidden, err)
 	}
-	if _, err := (Programs{}).Parse(shown); err == nil {
+	if _, err := (HiddenEvents{}).Parse(shown); err == nil {
 		t.Error("the text of a record is run as a program")
 	}
 }
@@ -43,10 +43,10 @@ func TestCommandsWithOneDigestAreNotMixedUp(t *testing.T) {
 	for i := 0; ; i++ {
 		text := fmt.Sprint("exec sleep ", i)
 		if other, collides := first[timeline.Hide(text)]; collides {
-			if _, _, err := HidePrograms([]string{"--event", other, "--event", text}); err == nil {
+			if _, _, err := HideEvents([]string{"--event", other, "--event", text}); err == nil {
 				t.Errorf("%q would run in place of %q", text, other)
 			}
-			if _, _, err := HidePrograms([]string{"--event", text, "--event", text}); err != nil {
+			if _, _, err := HideEvents([]string{"--event", text, "--event", text}); err != nil {
 				t.Errorf("the same command twice: %v", err)
 			}
 			return
@@ -55,7 +55,7 @@ func TestCommandsWithOneDigestAreNotMixedUp(t *testing.T) {
 	}
 }
 
-func FuzzHidePrograms(f *testing.F) {
+func FuzzHideEvents(f *testing.F) {
 	f.Add("-a")
 	f.Add(`--eval "it's" \ `)
 	f.Fuzz(func(t *testing.T, arguments string) {
@@ -65,7 +65,7 @@ func FuzzHidePrograms(f *testing.F) {
 		}
 		event := "exec tool " + arguments + " " + secret
 		for _, typed := range [][]string{{"--event", event}, {"local:redis " + timeline.JoinWords([]string{"--event", event})}} {
-			if hidden, _, _ := HidePrograms(typed); strings.Contains(strings.Join(hidden, " "), secret) {
+			if hidden, _, _ := HideEvents(typed); strings.Contains(strings.Join(hidden, " "), secret) {
 				t.Errorf("%q becomes %q", typed, hidden)
 			}
 		}
@@ -82,7 +82,7 @@ func TestHarmlessErrorsStayWhole(t *testing.T) {
 			t.Errorf("%q becomes %q", message, shown)
 		}
 	}
-	if _, _, err := HidePrograms([]string{"--vary", "event=exec true,migrate slot=100"}); err != nil {
+	if _, _, err := HideEvents([]string{"--vary", "event=exec true,migrate slot=100"}); err != nil {
 		t.Errorf("the sweep cannot name the wrong option: %v", err)
 	}
 }
