@@ -28,6 +28,7 @@ type Options struct {
 	CPUs       []int                      // CPUs to which Spec pins the nodes; only for the description
 	FirstPort  int                        // port of the first server, from which the next ones count up; 0: free ports
 	FirstOnly  bool                       // start only the first server, which can describe the cluster but not serve it
+	Privacy    launch.Privacy             // how the nodes get a password
 }
 
 // AdminPort returns the admin port of a launched node, given its client port.
@@ -53,8 +54,8 @@ func Launch(ctx context.Context, o Options) (*Cluster, error) {
 		o.Nodes = 1
 		o.Replicas = 0
 	}
-	c := &Cluster{options: o, Servers: launch.Servers{Launched: true, CPUs: o.CPUs}}
-	c.Use(nodes.New(reached, nil))
+	c := &Cluster{options: o, Servers: launch.Servers{CPUs: o.CPUs}}
+	c.Begin(reached, o.Privacy)
 	c.FirstPort = o.FirstPort
 	for range o.Nodes {
 		if _, err := c.start(ctx); err != nil {

@@ -23,10 +23,10 @@ const noCluster = "the server is not part of a cluster"
 // launchStandalone starts the server.
 func launchStandalone(ctx context.Context, o Options, spec func(port int) launch.Spec) (targets.Cluster, error) {
 	s := &standalone{
-		Servers:  launch.Servers{Launched: true, CPUs: o.CPUs, FirstPort: o.FirstPort, FixedSize: noCluster},
+		Servers:  launch.Servers{CPUs: o.CPUs, FirstPort: o.FirstPort, FixedSize: noCluster},
 		fileless: o.fileless(),
 	}
-	s.Use(nodes.New(nodes.Options{}, nil))
+	s.Begin(nodes.Options{}, launch.ByFlagfile.If(o.Private))
 	process, node, err := s.StartServer(ctx, false, spec)
 	if err != nil {
 		return nil, errors.Join(err, s.Close(ctx))

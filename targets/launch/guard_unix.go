@@ -135,6 +135,11 @@ func (g *guard) start(o order) error {
 	if err != nil {
 		return err
 	}
+	for name, content := range o.Files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			return err
+		}
+	}
 	for i, arg := range o.Args {
 		o.Args[i] = strings.ReplaceAll(arg, OwnFolder, dir)
 	}

@@ -15,7 +15,7 @@
 //	         ◀───────────── output ────────────────
 //
 // The package keeps the last lines of a server's output, which explain a failed
-// start. It opens no connection to the servers.
+// start. Servers that will hold a user's data get a password; see Privacy.
 package launch
 
 import (
@@ -71,6 +71,9 @@ type Spec struct {
 	Yield bool          // whether the launcher has priority over the server on a shared CPU
 	Grace time.Duration // time between SIGTERM and SIGKILL; 0 means DefaultGrace
 	Dir   string        // working folder of the server; "" means a new one, which is removed at the end
+	// Files holds the contents of files in the working folder, by name. They are written
+	// before each start, and only their owner can read them.
+	Files map[string]string
 	// Input and Output, if not nil, become the standard input and output of
 	// the server. Such a server cannot be restarted. The caller closes its
 	// copies after Start.
@@ -81,13 +84,14 @@ type Spec struct {
 
 // order tells a guard to start the server, or to send it a signal.
 type order struct {
-	Path   string         `json:"path,omitempty"` // starts the server if not ""
-	Args   []string       `json:"args,omitempty"`
-	CPUs   []int          `json:"cpus,omitempty"`
-	Yield  bool           `json:"yield,omitempty"`
-	Dir    string         `json:"dir,omitempty"`
-	Piped  bool           `json:"piped,omitempty"`  // the server's standard input and output are inputFD and outputFD
-	Signal syscall.Signal `json:"signal,omitempty"` // signal to send, or 0 to start the server
+	Path   string            `json:"path,omitempty"` // starts the server if not ""
+	Args   []string          `json:"args,omitempty"`
+	CPUs   []int             `json:"cpus,omitempty"`
+	Yield  bool              `json:"yield,omitempty"`
+	Dir    string            `json:"dir,omitempty"`
+	Files  map[string]string `json:"files,omitempty"`
+	Piped  bool              `json:"piped,omitempty"`  // the server's standard input and output are inputFD and outputFD
+	Signal syscall.Signal    `json:"signal,omitempty"` // signal to send, or 0 to start the server
 }
 
 // report is a guard's reply to an order, or its message that the server has

@@ -25,6 +25,7 @@ type Options struct {
 	Cluster   bool // a single node of a product that Gossips is a cluster
 	Grows     bool // nodes will be added, so that a single one should be a cluster
 	FirstPort int  // port of the first server, from which the next ones count up; 0: free ports
+	Private   bool // the servers demand a random password; see launch.Privacy
 	// FirstOnly means that the cluster will only be described, so that it is enough to start its
 	// first server. That server gets the same command line as in the whole cluster.
 	FirstOnly bool
@@ -39,7 +40,7 @@ func launchReference(ctx context.Context, o Options) (targets.Cluster, error) {
 	return reference.Launch(ctx, reference.Options{
 		Command: o.Command, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Upgrades: o.Upgrades,
 		Gossip: o.Gossip, Consensus: o.Consensus, Partitions: (o.Gossip || o.Consensus) && o.Partitions,
-		FirstPort: o.FirstPort, FirstOnly: o.FirstOnly, Cluster: o.Cluster,
+		FirstPort: o.FirstPort, FirstOnly: o.FirstOnly, Cluster: o.Cluster, Private: o.Private,
 	})
 }
 
@@ -48,6 +49,7 @@ func likeRedis(product string) func(context.Context, Options) (targets.Cluster, 
 		return redis.Launch(ctx, redis.LaunchOptions{
 			Product: product, Nodes: o.Nodes, Cluster: o.Cluster, Replicas: o.Replicas, Binary: o.Binary,
 			CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Partitions: o.Partitions, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
+			Private: o.Private,
 		})
 	}
 }
@@ -58,7 +60,7 @@ func launchDragonfly(ctx context.Context, o Options) (targets.Cluster, error) {
 	}
 	return dragonfly.Launch(ctx, dragonfly.Options{
 		Nodes: o.Nodes, Emulated: o.Emulated, Grows: o.Grows, Binary: o.Binary, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args,
-		FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
+		FirstPort: o.FirstPort, FirstOnly: o.FirstOnly, Private: o.Private,
 	})
 }
 

@@ -7,7 +7,7 @@
 // It need not be a clone of Redis. A server that loadgen does not launch needs only step 3.
 //
 //  1. A package below targets has a function Launch that returns a targets.Cluster. Embed
-//     launch.Servers, call its Use, start each server with StartServer, and form the cluster in the
+//     launch.Servers, call its Begin, start each server with StartServer, and form the cluster in the
 //     product's own way. Then write Start, Failover, AddNode and RemoveNode, which may return
 //     targets.ErrUnsupported. Override Describe to say what the product cannot do, and why, and any
 //     method of launch.Shared whose commands it lacks. targets/optional.go lists further abilities.

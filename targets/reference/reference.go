@@ -33,6 +33,7 @@ type Options struct {
 	Upgrades  bool     // nodes may start again with another binary
 	FirstPort int      // port of the first server, from which the next ones count up; 0: free ports
 	FirstOnly bool     // start only the first server, which can describe the cluster but not serve it
+	Private   bool     // the servers demand a random password; see launch.Privacy
 	// Gossip makes the nodes agree on the owners of the slots among themselves,
 	// as in Redis Cluster, and lets replicas replace their primaries.
 	// Otherwise, the nodes are configured from outside.
@@ -68,11 +69,12 @@ func Launch(ctx context.Context, o Options) (targets.Cluster, error) {
 	if o.Gossip || o.Consensus {
 		return redis.Launch(ctx, redis.LaunchOptions{
 			Command: o.Command, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: o.CPUs, Yield: o.Yield, Args: o.Args, Partitions: o.Partitions,
-			Consensus: o.Consensus, Cluster: o.Cluster, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
+			Consensus: o.Consensus, Cluster: o.Cluster, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly, Private: o.Private,
 		})
 	}
 	return dflycluster.Launch(ctx, dflycluster.Options{
 		Nodes: o.Nodes, Replicas: o.Replicas, Spec: o.spec, CPUs: o.CPUs, FirstPort: o.FirstPort, FirstOnly: o.FirstOnly,
+		Privacy: launch.ByConfigFile.If(o.Private),
 	})
 }
 

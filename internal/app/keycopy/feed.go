@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"crypto/subtle"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -46,12 +47,16 @@ type FeedOptions struct {
 // errRefused means that the server does not support something in the file.
 var errRefused = errors.New("the server that loads the file does not support everything in it: use the same product and version that wrote the file")
 
+// errStranger means that somebody else than the server has connected to the port that sends the file.
+var errStranger = errors.New("a program without the password of the local server asked for the data, and got none: start the command again")
+
 // errMovedSlots means that the file has a command that only a node of a cluster executes.
 var errMovedSlots = errors.New("slots were moved or emptied since this log was rewritten, which only a node of a cluster can repeat: " +
 	"start its server on a copy of the folder, run SAVE, and take that dump")
 
 // Into loads the file into a server. The server must be empty and not part of a
-// cluster. Afterwards it is a primary, and deletes keys that have expired.
+// cluster. Afterwards it is a primary, and deletes keys that have expired. If it has
+// a password, that must be its masterauth too: other local users can reach our port as well.
 func (l *FileLog) Into(ctx context.Context, server *nodes.Nodes, o FeedOptions) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -66,7 +71,7 @@ func (l *FileLog) Into(ctx context.Context, server *nodes.Nodes, o FeedOptions) 
 		return err
 	}
 	go watchMemory(ctx, cancel, server, o.MemoryBytes)
-	if err := l.serve(ctx, listener.(*net.TCPListener), o); err != nil {
+	if err := l.serve(ctx, listener.(*net.TCPListener), server.Access().Password, o); err != nil {
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
@@ -98,7 +103,7 @@ func watchMemory(ctx context.Context, cancel context.CancelCauseFunc, server *no
 }
 
 // serve waits until the server connects, and sends all files to it.
-func (l *FileLog) serve(ctx context.Context, listener *net.TCPListener, o FeedOptions) error {
+func (l *FileLog) serve(ctx context.Context, listener *net.TCPListener, password string, o FeedOptions) error {
 	if err := listener.SetDeadline(time.Now().Add(connectLimit)); err != nil {
 		return err
 	}
@@ -110,7 +115,7 @@ func (l *FileLog) serve(ctx context.Context, listener *net.TCPListener, o FeedOp
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	r := &replica{conn: conn, in: bufio.NewReaderSize(conn, maxCommandBytes), out: bufio.NewWriterSize(conn, sendBytes)}
 	r.total.Store(-1)
-	if err := r.greet(); err != nil {
+	if err := r.greet(password); err != nil {
 		return err
 	}
 	sent := cmp.Or(o.Sent, new(atomic.Int64))
@@ -141,7 +146,9 @@ type replica struct {
 }
 
 // greet replies to the server's commands until the server asks for the data.
-func (r *replica) greet() error {
+// It returns an error if the password has not come before, unless that is "".
+func (r *replica) greet(password string) error {
+	loggedIn := password == ""
 	for {
 		words, err := r.command()
 		if err != nil {
@@ -151,7 +158,12 @@ func (r *replica) greet() error {
 		switch strings.ToUpper(words[0]) {
 		case "PING":
 			answer = "+PONG\r\n"
+		case "AUTH":
+			loggedIn = loggedIn || subtle.ConstantTimeCompare([]byte(words[len(words)-1]), []byte(password)) == 1
 		case "PSYNC":
+			if !loggedIn {
+				return errStranger
+			}
 			answer = "+FULLRESYNC " + historyID + " 0\r\n"
 		}
 		if _, err := io.WriteString(r.conn, answer); err != nil {

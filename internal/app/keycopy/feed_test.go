@@ -1,8 +1,11 @@
 package keycopy
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -176,5 +179,18 @@ func TestLogOfMovedSlotsIsRefused(t *testing.T) {
 		if _, err := into(t, peer.Redis7, path); !errors.Is(err, errMovedSlots) {
 			t.Errorf("%s: got %v, want %v", command, err, errMovedSlots)
 		}
+	}
+}
+
+// TestFileGoesOnlyToWhoKnowsThePassword checks the port at which the server fetches the file.
+func TestFileGoesOnlyToWhoKnowsThePassword(t *testing.T) {
+	for sent, want := range map[string]error{"": errStranger, "AUTH wrong\r\n": errStranger, "AUTH right\r\n": nil} {
+		ours, theirs := net.Pipe()
+		go func() { _, _ = io.Copy(io.Discard, theirs) }()
+		r := &replica{conn: ours, in: bufio.NewReader(strings.NewReader(sent + "PSYNC ? -1\r\n"))}
+		if err := r.greet("right"); !errors.Is(err, want) {
+			t.Errorf("after %q: got %v, want %v", sent, err, want)
+		}
+		_ = ours.Close()
 	}
 }

@@ -93,6 +93,7 @@ func (s *Setup) loadSpec() (err error) {
 		}
 		return nil
 	}
+	s.System.Private = true
 	name := filepath.Base(s.Replay.Files[0])
 	if s.Replay.Files[0] == "-" {
 		name = "stdin"

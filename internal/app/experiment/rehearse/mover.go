@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -89,7 +90,8 @@ func (m *mover) begin(ctx context.Context, cluster targets.Cluster) (err error) 
 	if err != nil {
 		return err
 	}
-	if m.nodes, err = redis.Connect(ctx, "redis://"+topology.Nodes[0].Addr(), redis.AttachOptions{}); err != nil {
+	login := endpoint.Credentials{}.WithPassword(cluster.Access().Password)
+	if m.nodes, err = redis.Connect(ctx, "redis://"+topology.Nodes[0].Addr(), redis.AttachOptions{Credentials: login}); err != nil {
 		return err
 	}
 	if err := m.nodes.AwaitSettled(ctx); err != nil {

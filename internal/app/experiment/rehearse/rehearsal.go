@@ -213,6 +213,7 @@ func (r *rehearsal) runSpec(m *mover) (experiment.RunSpec, error) {
 		System: system.Options{
 			Target: setup.Target, Nodes: setup.Nodes, Replicas: setup.Replicas, Binary: r.e.Binary, ServerArgs: r.e.ServerArgs,
 			SamePriority: true, // servers that yield would move keys more slowly than the real ones
+			Private:      true,
 		},
 		Given: r.spec, Rate: &setup.OpsPerSec, Strategy: string(m.strategy),
 	}

@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/host"
 	"slotbench/internal/keys/backupfiles"
+	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/rdb"
 	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
@@ -36,13 +37,14 @@ func Start(ctx context.Context, save *backupfiles.Save, binary string, args ...s
 	if err != nil {
 		return nil, nil, err
 	}
-	launched, err := redis.Launch(ctx, redis.LaunchOptions{Nodes: 1, Command: command,
+	launched, err := redis.Launch(ctx, redis.LaunchOptions{Nodes: 1, Command: command, Private: true,
 		Args: append([]string{"--repl-diskless-load", "on-empty-db"}, args...)})
 	if err != nil {
 		return nil, nil, fmt.Errorf("start a server to load %s: %w", log.Name, err)
 	}
 	stop := func() error { return launched.Close(context.WithoutCancel(ctx)) }
-	server, err := redis.Connect(ctx, "redis://"+launched.Access().Addrs[0], redis.AttachOptions{})
+	login := endpoint.Credentials{}.WithPassword(launched.Access().Password)
+	server, err := redis.Connect(ctx, "redis://"+launched.Access().Addrs[0], redis.AttachOptions{Credentials: login})
 	if err != nil {
 		return nil, nil, errors.Join(err, stop())
 	}

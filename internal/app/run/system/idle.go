@@ -95,7 +95,7 @@ func (p *Idle) servers(ctx context.Context) (*nodes.Nodes, error) {
 			list = append(list, slot.Node{Host: addr.Addr().String(), Port: int(addr.Port())})
 		}
 	}
-	return nodes.New(nodes.Options{Cluster: true}, list), nil
+	return nodes.New(nodes.Options{Cluster: true, Password: p.Cluster.Access().Password}, list), nil
 }
 
 // busTraffic is what servers have sent on the cluster bus.

@@ -86,7 +86,7 @@ func (o *Options) launch(ctx context.Context) (targets.Cluster, error) {
 	options := products.Options{
 		Binary: o.Binary, Upgrades: o.Upgrades, Nodes: o.Nodes, Replicas: o.Replicas, CPUs: cpus, Yield: o.Yield, Args: append(o.threadArgs(), args...),
 		Emulated: o.Emulated, Gossip: o.gossips(), Consensus: o.Control == ControlRaft, Partitions: o.Partitions,
-		FirstPort: o.FirstPort, Grows: o.Grows, FirstOnly: o.firstOnly, Cluster: !o.LaunchesStandalone(),
+		FirstPort: o.FirstPort, Grows: o.Grows, FirstOnly: o.firstOnly, Cluster: !o.LaunchesStandalone(), Private: o.Private,
 	}
 	product := o.Product()
 	if o.NodeBinary != "" {

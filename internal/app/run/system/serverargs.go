@@ -20,7 +20,7 @@ import (
 // them into a cluster, and connect to it.
 var reservedServerOptions = []string{
 	"port", "bind", "daemonize", "dir", "cluster-enabled", "control", "cluster-config-file", "tls-port", "unixsocket",
-	"requirepass", "masterauth", "masteruser", "user", "aclfile", // not needed, since only this machine can reach the servers
+	"requirepass", "masterauth", "masteruser", "user", "aclfile", // see launch.Privacy
 	"admin_port", "admin_bind", "cluster_mode", "cluster_node_id", "admin_nopass", "tls",
 }
 

@@ -42,6 +42,8 @@ type Options struct {
 	// measurement. It is not set if the load generator spins, because then
 	// the servers would get no CPU time.
 	Yield bool
+	// Private means that the servers will hold a user's data, and so demand a random password.
+	Private bool `json:"-"`
 	// SamePriority forbids Yield, because the system is compared with one that does not yield.
 	SamePriority bool `json:"-"`
 	// ForeignArgs holds the shared options that only the other systems of a command get.
