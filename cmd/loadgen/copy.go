@@ -39,6 +39,7 @@ type copyOptions struct {
 	switches     bool
 	switchLimits keycopy.Switch
 	format       string
+	login        endpoint.Credentials // of each side that has none of its own
 
 	job sides.Job // flags that need no parsing are stored here directly
 }
@@ -54,6 +55,8 @@ live arrive as they are, also in a cluster with other nodes, and between Redis
 and Valkey. SOURCE may also be a folder or an archive with the backup of a
 cluster or a snapshot of Dragonfly, each file of such a backup, or - for
 standard input. A repeated copy deletes nothing without --delete.
+Each side may have its own --user and --password-file, as in
+'redis://old:6379 --password-file old.txt'.
 
 copy changes no key on the source. It overwrites the target's own keys only if
 you ask for it: by default it stops at the first one that has another value.
@@ -80,7 +83,8 @@ with 1. Ctrl-C is the regular end of --follow, but not of --switch.`,
   loadgen copy dump.rdb 127.0.0.1:6379 --match 'user:*' --dry-run
   loadgen copy redis://old:6379 redis://new:6379 --max-rate 50mb
   loadgen copy dump.rdb redis://new:6379 --log nightly.jsonl --delete
-  loadgen copy redis://old:6379 redis://new:6379 --switch`,
+  loadgen copy redis://old:6379 redis://new:6379 --switch
+  loadgen copy 'old:6379 --password-file a' 'new:6379 --password-file b'`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case o.undo != "" && len(args) > 1:
@@ -133,7 +137,7 @@ func (o *copyOptions) register(f *pflag.FlagSet) {
 	cli.SetChoices(f, "format", sides.Formats...)
 	o.progress.register(f)
 	connflags.RegisterMap(f, &o.job.Maps, "a cluster")
-	connflags.RegisterCredentials(f, &o.job.Credentials)
+	connflags.RegisterCredentials(f, &o.login)
 	connflags.RegisterTLS(f, &o.job.TLS)
 }
 
@@ -159,9 +163,14 @@ func (o *copyOptions) run(ctx context.Context, args []string, given func(string)
 func (o *copyOptions) readSides(args []string, given func(string) bool) (err error) {
 	if o.undo == "" {
 		last := len(args) - 1
-		if o.job.Target, err = sides.ParseTarget(args[last]); err == nil {
-			o.job.Source, err = sides.ParseSources(args[:last])
+		if err := o.readTarget(args[last]); err != nil {
+			return err
 		}
+		sources := slices.Clone(args[:last])
+		if sources[0], o.job.SourceLogin, err = splitSide("source", sources[0], o.login); err != nil {
+			return err
+		}
+		o.job.Source, err = sides.ParseSources(sources)
 		return err
 	}
 	if o.job.Options.Snapshot != "" || given("log") || o.job.Options.Delete {
@@ -174,7 +183,14 @@ func (o *copyOptions) readSides(args []string, given func(string) bool) (err err
 	if len(args) > 0 {
 		target = args[0]
 	}
-	o.job.Target, err = sides.ParseTarget(target)
+	return o.readTarget(target)
+}
+
+// readTarget parses the target, with its own flags.
+func (o *copyOptions) readTarget(text string) (err error) {
+	if text, o.job.TargetLogin, err = splitSide("target", text, o.login); err == nil {
+		o.job.Target, err = sides.ParseTarget(text)
+	}
 	return err
 }
 
@@ -197,7 +213,7 @@ func (o *copyOptions) checkCombination(given func(string) bool) error {
 	case o.job.TLS != (endpoint.TLS{}) && !redis.IsTLS(o.job.Target) && !redis.IsTLS(o.job.Source.URL):
 		return app.Usagef("--tls-… flags need a rediss:// source or target")
 	}
-	if err := o.job.Credentials.Check(o.job.Source.URL, o.job.Target); err != nil {
+	if err := o.login.Check(o.job.Source.URL, o.job.Target); err != nil {
 		return app.Usage(err)
 	}
 	return checkFormat(o.format, sides.Formats...)

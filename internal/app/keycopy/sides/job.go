@@ -29,8 +29,8 @@ type Job struct {
 	TLS     endpoint.TLS
 	Maps    endpoint.AddressRules
 	Binary  string // the server that loads an append-only file; "": an installed one
-	// Credentials applies to each side whose URL has no user or password.
-	Credentials endpoint.Credentials
+	// SourceLogin and TargetLogin apply where a side's URL has no user or password.
+	SourceLogin, TargetLogin endpoint.Credentials
 	// CommandLine serves the commands in refusals.
 	CommandLine shell.Line
 	// Watch is called when keys begin to flow, and end when they have stopped.
@@ -46,7 +46,7 @@ func (j *Job) Run(ctx context.Context) (_ *Report, err error) {
 	}
 	defer files.Close()
 	defer func() { err = files.Error(err) }()
-	target, closeTarget, err := j.connect(ctx, j.Target, false)
+	target, closeTarget, err := j.connect(ctx, j.Target, j.TargetLogin, false)
 	if err != nil {
 		return nil, fmt.Errorf("target: %w", err)
 	}
@@ -95,7 +95,7 @@ func (j *Job) openSource(ctx context.Context, files *backupfiles.Inventory) (_ k
 	case s.IsFile():
 		return j.openBackup(ctx, files)
 	}
-	from, end, err := j.connect(ctx, j.Source.URL, true)
+	from, end, err := j.connect(ctx, j.Source.URL, j.SourceLogin, true)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -104,12 +104,12 @@ func (j *Job) openSource(ctx context.Context, files *backupfiles.Inventory) (_ k
 
 // connect finds the nodes of the cluster at a URL. If the URL names Sentinels, the
 // connections follow the primary that these choose. With onlyReads, the server may be a replica.
-func (j *Job) connect(ctx context.Context, url string, onlyReads bool) (_ *nodes.Nodes, end func() error, err error) {
+func (j *Job) connect(ctx context.Context, url string, login endpoint.Credentials, onlyReads bool) (_ *nodes.Nodes, end func() error, err error) {
 	options, err := system.AttachOptions(j.TLS, j.Maps)
 	if err != nil {
 		return nil, nil, err
 	}
-	options.Credentials = j.Credentials
+	options.Credentials = login
 	options.Replicas = onlyReads
 	options.OneReplica = onlyReads
 	n, err := redis.Connect(ctx, url, options)
