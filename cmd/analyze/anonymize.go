@@ -27,9 +27,16 @@ const anonymizeExamples = `  # keys that you can share; without --secret the map
 
 const anonymizeLong = `anonymize replaces the text of keys and keeps what analyze looks at: slots (all
 16 bits of each key's CRC, so histograms are equal for every number of slots),
-lengths, delimiters, the kind of each piece (number, name, hexadecimal number,
-UUID, random text), and which pieces and hash tags are equal. INPUT is as for
-analyze keys, except logs of operations and slot statistics.
+delimiters, the kind of each piece (number, name, date, time, IPv4 address,
+hexadecimal number, UUID, random text), and which names and hash tags are equal.
+Every piece changes, and different keys stay different. INPUT is as for analyze
+keys, except logs of operations and slot statistics.
+
+Six digits in the hashed part (the hash tag, or the whole key) keep a key in its
+slot. They overwrite the end of an identifier of 22 bytes or more, such as a
+UUID. Without one, the key grows: user:17 becomes qwer:83407719, and user:ann
+becomes qwer:zkd:407719. A key that a spreadsheet would take for a formula gets
+a leading _.
 
 Key lines become key lines. Inputs with more information become CSV: key, bytes,
 ops, type, encoding, num_elements, ttl (for an RDB file, the longest of its
@@ -37,23 +44,13 @@ class). The order is that of the input. anonymize needs one pass and constant
 memory.
 
 --secret selects the permutation that replaces the text. It cannot be reversed
-without the secret, but the result still reveals some things, which are printed
-on standard error:
+without the secret, but the result still reveals some things:
   - lengths, delimiters, slots, sizes, operations, types, times to live, which
     pieces are equal, and the number of keys of each kind;
-  - dates (2026-01-31, 20260131), and the first two digits of numbers that may
-    be a time in seconds or milliseconds;
-  - the CRC16 of each piece of the hashed part (the hash tag, or the whole key).
-    A short piece may be the only text of its length and kind with that CRC16,
-    and then stays as it is: most numbers up to 5 digits, most names up to 3
-    letters, few names of 4 letters, and IPv4 addresses as short as 10.0.0.1.
-    Somebody with a list of likely names can compare CRCs; for a name of four
-    letters, 7 names are possible on average, and an address in a known network
-    can be found. Do not share keyspaces with names that can be guessed and must
-    stay secret;
-  - a number may become another number that is also in use, because numbers are
-    permuted.
-Outside of the hashed part, everything but dates changes.
+  - the CRC16 of the hashed part as a whole. Somebody who guesses the rest of a
+    key can narrow down its number, date or address: one in 65,536 fits. Do not
+    share keyspaces whose keys can be guessed and must stay secret;
+  - a piece may become another that is also in use, because pieces are permuted.
 
 Exit status: as for analyze keys.`
 
@@ -67,7 +64,7 @@ type anonymizeOptions struct {
 func newAnonymize(p *program) *cobra.Command {
 	o := &anonymizeOptions{}
 	cmd := o.reading.readingCommand(&cobra.Command{
-		Use: "anonymize INPUT...", Short: "Replace the text of keys; slots, lengths and structure stay",
+		Use: "anonymize INPUT...", Short: "Replace the text of keys; slots and patterns stay",
 		Long: anonymizeLong, Example: anonymizeExamples, Args: requireInput,
 	}, o.validate, func(ctx context.Context, inputs []string) error { return p.anonymize(ctx, o, inputs) })
 	flags := cmd.Flags()

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,7 +45,25 @@ func TestAnonymize(t *testing.T) {
 func TestAnonymizeLines(t *testing.T) {
 	code, stdout, stderr := analyze(t, "\"somewhat\\nlonger\"\nplainkeys\n", "anonymize", "-", "--secret", "s")
 	lines := strings.Split(strings.TrimSpace(stdout), "\n")
-	if code != exitOK || len(lines) != 2 || !strings.HasPrefix(lines[0], `"`) || !strings.Contains(lines[0], `\n`) || len(lines[1]) != len("plainkeys") {
+	if code != exitOK || len(lines) != 2 || !strings.HasPrefix(lines[0], `"`) || !strings.Contains(lines[0], `\n`) || len(lines[1]) != len("plainkeys:123456") {
 		t.Errorf("exit %d, %s: %q", code, stderr, lines)
+	}
+}
+
+// TestAnonymizeWritesNoFormula checks that keys like formulas become text, and are read back in their slots.
+func TestAnonymizeWritesNoFormula(t *testing.T) {
+	const keys = "=1+2\n@a\n-5\n'b\n+{c}\n_=1+2\n"
+	_, shared, _ := analyze(t, keys, "anonymize", "-", "--format", "csv")
+	for line := range strings.Lines(strings.TrimPrefix(shared, "key\n")) {
+		if line[0] != '_' {
+			t.Errorf("the cell %q does not begin with an underscore", line)
+		}
+	}
+	slots := func(input string, flags ...string) []string {
+		_, rows, _ := analyze(t, input, append([]string{"dump", "-", "--format", "jsonl"}, flags...)...)
+		return regexp.MustCompile(`"slot":\d+`).FindAllString(rows, -1)
+	}
+	if got, want := slots(shared, "--input", "csv"), slots(keys); len(want) != 6 || !slices.Equal(got, want) {
+		t.Errorf("the slots are %v, want %v", got, want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -34,7 +35,12 @@ func keys() []string {
 		"00000000000000000000000000000000000000000000000001", "Eu_West_ShoppingCartNumber")
 }
 
-// TestShapeStays checks that CRCs, lengths and delimiters stay the same, and
+// delimiters returns those of a key, except colons, of which it may get another.
+func delimiters(key string) string {
+	return string(slices.DeleteFunc([]byte(key), func(c byte) bool { return isWordByte(c) || c == ':' }))
+}
+
+// TestShapeStays checks that CRCs and delimiters stay the same, and
 // that different keys stay different.
 func TestShapeStays(t *testing.T) {
 	testkit.Long(t)
@@ -47,13 +53,11 @@ func TestShapeStays(t *testing.T) {
 			t.Fatalf("%q and %q both become %q", key, from[got], got)
 		}
 		seen[key], from[got] = true, key
-		if slot.CRC16(slot.Hashed([]byte(got))) != slot.CRC16(slot.Hashed([]byte(key))) || len(got) != len(key) {
-			t.Fatalf("%q became %q, which has a different CRC or length", key, got)
+		if slot.CRC16(slot.Hashed([]byte(got))) != slot.CRC16(slot.Hashed([]byte(key))) || len(got) > len(key)+7 {
+			t.Fatalf("%q became %q, which has a different CRC or is too long", key, got)
 		}
-		for i := range len(key) {
-			if !isWordByte(key[i]) && key[i] != got[i] {
-				t.Fatalf("%q became %q, which has different delimiters", key, got)
-			}
+		if delimiters(got) != delimiters(key) {
+			t.Fatalf("%q became %q, which has different delimiters", key, got)
 		}
 		if repeated := string(again.Append([]byte("-"), []byte(key))); repeated != "-"+got {
 			t.Fatalf("%q became %q, but a second Anonymizer appending to \"-\" returned %q", key, got, repeated)
@@ -64,21 +68,30 @@ func TestShapeStays(t *testing.T) {
 	}
 }
 
-// TestSameTextAsEarlierReleases checks that a secret gives the same text as in
-// earlier releases, since people compare newly shared keysets with old ones.
-func TestSameTextAsEarlierReleases(t *testing.T) {
+// TestPatternsStay checks the replacements of keys of every kind, which are too short to keep their CRC16 piece by piece.
+func TestPatternsStay(t *testing.T) {
 	k := NewAnonymizer("secret")
-	for key, want := range map[string]string{
-		"customer:1000037:profile":                     "cjdygcdm:8617227:ltzswcg",
-		"cart:{shopper100017}:items":                   "ciah:{cqmysmc111056}:tjffc",
-		"session:0af3b6c2-1d2e-4f5a-8b6c-7d8e9f0a1b2c": "dqwnhdx:166dd650-60ce-40c9-9146-888c74ed6b28",
-		"object:0123456789abcdef0123456789abcdef":      "izradq:a4618eeb36d1094e53244607bcdec9a4",
-		"view:000000000042:1700000000":                 "yheh:096639972900:1709488421",
-		"Eu_West_ShoppingCartNumber":                   "Eu_Fvad_IdbzzwkmMhadGjzebx",
-		"a:{17}:Xk29fjQ81mZpL4aa":                      "m:{17}:ZmXh3Gy8BD4sgPw4",
+	for key, pattern := range map[string]string{
+		"a":                        `[b-z]:\d{6}`,
+		"id:7:x":                   `[a-z]{2}:\d{7}:[a-z]`,
+		"user:17:v2":               `[a-z]{4}:\d{8,9}:[g-z]\d`,
+		"cart:{u7}:42":             `[a-z]{4}:\{[g-z]\d{7}\}:\d\d`,
+		"born:1984-02-29":          `[a-z]{4}:(19|2[01])\d\d-[01]\d-[0-3]\d:\d{6}`,
+		"{a}:19840229":             `\{[b-z]:\d{6}\}:(19|2[01])\d\d[01]\d[0-3]\d`,
+		"ip:10.0.0.1":              `[a-z]{2}:\d\d\.\d\.\d\.\d:\d{6}`,
+		"t:1700000000":             `[a-z]:[12]\d{9}:\d{6}`,
+		"0123456789abcdef01234567": `[0-9a-f]{24}`,
 	} {
-		if got := string(k.Append(nil, []byte(key))); got != want {
-			t.Errorf("%q becomes %q, want %q", key, got, want)
+		got := string(k.Append(nil, []byte(key)))
+		if !regexp.MustCompile("^" + pattern + "$").MatchString(got) {
+			t.Errorf("%q becomes %q, want %s", key, got, pattern)
+		}
+		pieces := regexp.MustCompile(`[:{}]+`)
+		now := pieces.Split(got, -1)
+		for i, old := range pieces.Split(key, -1) {
+			if old != "" && (now[i] == old || (len(old) > 2 && strings.Contains(got, old))) {
+				t.Errorf("%q of %q is still in %q", old, key, got)
+			}
 		}
 	}
 }
@@ -108,41 +121,40 @@ func TestNoOriginalTextRemains(t *testing.T) {
 			t.Fatalf("%q survived anonymization", id)
 		}
 	}
-	if k.Leaks.Left[Names] > 10 || k.Leaks.Left[Identifiers] > 1 || k.Leaks.Left[Dates] != 1 {
-		t.Errorf("unexpected number of unchanged pieces: %+v", k.Leaks)
-	}
 }
 
-// TestPermutation checks that different numbers of the same length get different
-// replacements.
-func TestPermutation(t *testing.T) {
+// TestShortKeysStayDifferent tries all short keys over a few characters, and numbers of every length
+// that can grow into a date or a time.
+func TestShortKeysStayDifferent(t *testing.T) {
+	testkit.Long(t)
+	all := []string{""}
+	for i := 0; len(all[i]) < 5; i++ {
+		for _, c := range "az01:{}=_" {
+			all = append(all, all[i]+string(c))
+		}
+	}
+	for n := range 100_000 {
+		all = append(all, fmt.Sprint("n:", n), fmt.Sprint("n:", 1_000_000+89*n))
+	}
 	k := NewAnonymizer("secret")
-	for _, digits := range []int{3, 6} {
-		seen := map[string]bool{}
-		low := 1
-		for range digits - 1 {
-			low *= 10
+	from := map[string]string{}
+	for _, key := range all {
+		got := k.Append(nil, []byte(key))
+		if other, taken := from[string(got)]; taken {
+			t.Fatalf("%q and %q both become %q", key, other, got)
 		}
-		for n := low; n < 10*low; n += 1 + low/20_000 {
-			got := string(k.Append(nil, fmt.Appendf(nil, "{%d}", n)))
-			if seen[got] {
-				t.Fatalf("%d becomes %s, which is already the replacement of another number", n, got)
-			}
-			seen[got] = true
+		from[string(got)] = key
+		if slot.CRC16(slot.Hashed(got)) != slot.CRC16(slot.Hashed([]byte(key))) || string(got) == key {
+			t.Fatalf("%q became %q, which has a different CRC or the same text", key, got)
 		}
 	}
 }
 
-// TestSmallTables compares small tables with large ones.
-func TestSmallTables(t *testing.T) {
-	for _, pattern := range []string{"dd", "Dddd", "lud", "lul", "hH", "nd", "bb", "dum"} {
-		large, small := newTable(pattern), newSmallTable(pattern)
-		if large.most != small.most {
-			t.Errorf("%s: the small table has most = %d, want %d", pattern, small.most, large.most)
-		}
-		for crc := range 1 << 16 {
-			if got, want := small.withCRC(uint16(crc)), large.withCRC(uint16(crc)); !slices.Equal(got, want) {
-				t.Fatalf("%s, CRC %d: %v, want %v", pattern, crc, got, want)
+func TestEveryCRCHasTwoTails(t *testing.T) {
+	for crc, pair := range tails() {
+		for _, tail := range pair {
+			if pair[0] == pair[1] || int(slot.CRC16(fmt.Appendf(nil, "%06d", tail))) != crc {
+				t.Fatalf("the CRC16 %d has the tails %v", crc, pair)
 			}
 		}
 	}
@@ -154,8 +166,8 @@ func FuzzAppend(f *testing.F) {
 	k := NewAnonymizer("fuzz")
 	f.Fuzz(func(t *testing.T, key []byte, _ string) {
 		got := k.Append(nil, key)
-		if slot.CRC16(slot.Hashed(got)) != slot.CRC16(slot.Hashed(key)) || len(got) != len(key) {
-			t.Fatalf("%q became %q, which has a different CRC or length", key, got)
+		if slot.CRC16(slot.Hashed(got)) != slot.CRC16(slot.Hashed(key)) || bytes.Equal(got, key) {
+			t.Fatalf("%q became %q, which has a different CRC or the same text", key, got)
 		}
 	})
 }
@@ -169,8 +181,8 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// TestAddressesChange checks that IPv4 addresses become other addresses with the
-// same CRC16, and that different ones stay different.
+// TestAddressesChange checks that IPv4 addresses become other addresses,
+// and that different ones stay different.
 func TestAddressesChange(t *testing.T) {
 	k, r := NewAnonymizer("secret"), rand.New(rand.NewPCG(4, 2))
 	from, same := map[string]string{}, 0
@@ -180,8 +192,8 @@ func TestAddressesChange(t *testing.T) {
 			ip = fmt.Sprintf("192.168.%d.%d", i/2/256, i/2%256)
 		}
 		got := string(k.Append(nil, []byte("rate:{"+ip+"}:1")))[len("rate:{"):][:len(ip)]
-		if _, err := netip.ParseAddr(got); err != nil || slot.CRC16([]byte(got)) != slot.CRC16([]byte(ip)) {
-			t.Fatalf("%s became %s, which is no address or has another CRC16", ip, got)
+		if _, err := netip.ParseAddr(got); err != nil {
+			t.Fatalf("%s became %s, which is no address", ip, got)
 		}
 		if other := from[got]; other != "" && other != ip {
 			t.Fatalf("%s and %s both become %s", ip, other, got)
@@ -190,7 +202,7 @@ func TestAddressesChange(t *testing.T) {
 			same++
 		}
 	}
-	if same > 4 {
+	if same > 0 {
 		t.Errorf("%d of 4,000 addresses did not change", same)
 	}
 	if key := "seen:203.0.113.77:x"; strings.Contains(string(k.Append(nil, []byte(key))), "203.0.113") {

@@ -24,8 +24,8 @@
 // all keys are known, tidy.go corrects the classes, and gather.go joins the templates
 // that such chance has split. part.go stores a tree in a summary file.
 //
-// An Anonymizer (anonymize.go) replaces the ids and names in keys. It can keep their
-// hash slots (plan.go, table.go).
+// An Anonymizer (anonymize.go) replaces the ids and names in keys. It keeps their
+// shapes (shape.go) and hash slots (keepslot.go).
 //
 // # Invariants
 //

@@ -5,33 +5,16 @@ import (
 	"crypto/cipher"
 	"encoding/binary"
 	"math/bits"
-	"slices"
 
 	"slotbench/internal/base/hash"
-	"slotbench/internal/redis/slot"
 )
 
 // plan describes how the texts of a pattern are replaced. A pattern specifies
-// the permitted characters at each position.
-//
-// If the CRC16 may change, the text is divided into spans, and the texts of
-// each span are permuted.
-//
-// If the CRC16 must stay the same, the end of the text is split into a head and
-// a tail. A table lists all tails by their CRC. For each head, it therefore
-// gives the tails that result in the right CRC. Each pair of a head and such a
-// tail has a number. The permutation of these numbers chooses the replacement.
-//
-// If the text is too long for this, there are also spans before the head. They
-// are permuted first, and the tail corrects the CRC. Two different texts of
-// that length could get the same replacement, but this is very unlikely.
+// the permitted characters at each position. The text is divided into spans, and
+// the texts of each span are permuted.
 type plan struct {
 	pattern string
 	spans   []span
-
-	tails              *table // the table of tails; nil if the CRC16 may change
-	headFrom, tailFrom int
-	heads              domain // permutes the numbers that stand for a head and a tail
 }
 
 // span is a part of a text that is replaced independently of the others.
@@ -40,33 +23,18 @@ type span struct {
 	domain
 }
 
-const (
-	chunkTexts = 1 << 54 // largest number of texts that are permuted together
-	tailTexts  = 1 << 17 // a tail is long enough once it has this many possible values
-)
+// chunkTexts is the largest number of texts that are permuted together.
+const chunkTexts = 1 << 54
 
-func (a *Anonymizer) newPlan(pattern string, keepCRC bool) *plan {
+func newPlan(block cipher.Block, pattern string) *plan {
 	p := &plan{pattern: pattern}
-	end := len(pattern)
-	if keepCRC {
-		p.tailFrom = end
-		for size := uint64(1); size < tailTexts && p.tailFrom > 0 && pattern[p.tailFrom-1] != keepChar; {
-			p.tailFrom--
-			size *= uint64(len(alphabets[pattern[p.tailFrom]]))
-		}
-		p.tails = a.table(pattern[p.tailFrom:])
-		var heads uint64
-		p.headFrom, heads = chunk(pattern[:p.tailFrom], chunkTexts/p.tails.most)
-		p.heads = newDomain(a.block, heads*p.tails.most, tweakOf(pattern[p.headFrom:], p.headFrom, 'b'))
-		end = p.headFrom
-	}
-	for end > 0 {
+	for end := len(pattern); end > 0; {
 		if pattern[end-1] == keepChar {
 			end--
 			continue
 		}
 		from, size := chunk(pattern[:end], chunkTexts)
-		p.spans = append(p.spans, span{from, end, newDomain(a.block, size, tweakOf(pattern[from:end], from, 'f'))})
+		p.spans = append(p.spans, span{from, end, newDomain(block, size, tweakOf(pattern[from:end], from, 'f'))})
 		end = from
 	}
 	return p
@@ -89,45 +57,10 @@ func chunk(pattern string, most uint64) (from int, size uint64) {
 
 // replace overwrites a text with its replacement.
 func (p *plan) replace(text []byte) {
-	if p.tails == nil {
-		p.replaceSpans(text)
-		return
-	}
-	crc, most := slot.CRC16(text), p.tails.most
-	head, tail := text[p.headFrom:p.tailFrom], text[p.tailFrom:]
-	headPattern, tailPattern := p.pattern[p.headFrom:p.tailFrom], p.pattern[p.tailFrom:]
-	rank, _ := slices.BinarySearch(p.tails.withCRC(slot.CRC16(tail)), uint32(read(tail, tailPattern)))
-	self := read(head, headPattern)*most + uint64(rank)
-	p.replaceSpans(text)
-	clear(tail)
-	// fitting writes the head that a number stands for, and returns the
-	// tails that give the right CRC with this head.
-	fitting := func(number uint64) []uint32 {
-		write(head, headPattern, number/most)
-		return p.tails.withCRC(crc ^ slot.CRC16(text))
-	}
-	number, tails := self, []uint32(nil)
-	for at := p.heads.place(self); ; {
-		at = p.heads.after(at)
-		number = p.heads.at(at)
-		tails = fitting(number)
-		if number == self || number%most < uint64(len(tails)) {
-			break
-		}
-	}
-	// Once the spans have changed, the search above may end without a fitting
-	// tail. In that case, use the first head that has one.
-	for i := uint64(0); len(tails) == 0 && i < p.heads.size; i += most {
-		number, tails = i, fitting(i)
-	}
-	write(tail, tailPattern, uint64(tails[min(number%most, uint64(len(tails)-1))]))
-}
-
-func (p *plan) replaceSpans(text []byte) {
 	for i := range p.spans {
 		s := &p.spans[i]
 		part, pattern := text[s.from:s.to], p.pattern[s.from:s.to]
-		write(part, pattern, s.at(s.after(s.place(read(part, pattern)))))
+		write(part, pattern, s.next(read(part, pattern)))
 	}
 }
 
@@ -216,10 +149,5 @@ func (d *domain) at(place uint64) uint64 {
 	}
 }
 
-// after returns the next position in the cycle.
-func (d *domain) after(place uint64) uint64 {
-	if place+1 == d.size {
-		return 0
-	}
-	return place + 1
-}
+// next returns the number that follows x in the cycle. It is never x, unless that is the only one.
+func (d *domain) next(x uint64) uint64 { return d.at((d.place(x) + 1) % d.size) }

@@ -2,7 +2,6 @@ package output
 
 import (
 	"cmp"
-	"encoding/csv"
 	"fmt"
 	"io"
 	"math"
@@ -15,18 +14,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 )
-
-// WriteCSV writes lines as CSV. It keeps spreadsheets from running any cell as a formula,
-// so callers pass texts as they are.
-func WriteCSV(w io.Writer, lines [][]string) error {
-	safe := func(cell string) string {
-		if _, err := strconv.ParseFloat(cell, 64); err == nil && (cell[0] == '-' || cell == "+Inf") {
-			return cell
-		}
-		return human.SheetText(cell)
-	}
-	return csv.NewWriter(w).WriteAll(lists.Map(lines, func(line []string) []string { return lists.Map(line, safe) }))
-}
 
 // WriteRows writes structs as CSV, with the names of their JSON fields as the header.
 func WriteRows[Row any](w io.Writer, rows []Row) error {

@@ -4,7 +4,6 @@ package anonymize
 
 import (
 	"bytes"
-	"encoding/csv"
 	"fmt"
 	"io"
 	"strconv"
@@ -14,27 +13,28 @@ import (
 	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"
 )
 
 // Writer holds what the goroutines share that replace the text of keys.
 type Writer struct {
-	secret, output string
+	secret, format string
 	terminal       bool     // the output goes to a terminal
 	columns        []column // nil if the output is lines
 	anonymizers    []*template.Anonymizer
 }
 
-// NewWriter returns a Writer for a report.Stream. output is "lines", "csv" or "auto",
+// NewWriter returns a Writer for a report.Stream. format is "lines", "csv" or "auto",
 // which chooses CSV if the keys have more than a name.
-func NewWriter(secret, output string, terminal bool) *Writer {
-	return &Writer{secret: secret, output: output, terminal: terminal}
+func NewWriter(secret, format string, terminal bool) *Writer {
+	return &Writer{secret: secret, format: format, terminal: terminal}
 }
 
 // Begin chooses the columns for which the first key has a value, and writes the
 // header.
 func (d *Writer) Begin(out *bytes.Buffer, k *keyset.Key) {
-	if d.output != "csv" && (d.output != "auto" || !k.HasBytes && !k.HasOps && !k.HasKind && !k.HasTTL) {
+	if d.format != "csv" && (d.format != "auto" || !k.HasBytes && !k.HasOps && !k.HasKind && !k.HasTTL) {
 		return
 	}
 	var head []string
@@ -44,7 +44,7 @@ func (d *Writer) Begin(out *bytes.Buffer, k *keyset.Key) {
 			head = append(head, c.name)
 		}
 	}
-	_ = csv.NewWriter(out).WriteAll([][]string{head}) // writing to a buffer never fails
+	_ = output.WriteCSV(out, [][]string{head}) // writing to a buffer never fails
 }
 
 // NewFormatter returns the function with which one goroutine writes keys.
@@ -54,7 +54,7 @@ func (d *Writer) NewFormatter() func(*bytes.Buffer, []keyset.Key) {
 	var key []byte
 	var record []string
 	return func(out *bytes.Buffer, keys []keyset.Key) {
-		records := csv.NewWriter(out)
+		records := output.NewCSVWriter(out)
 		defer records.Flush()
 		for i := range keys {
 			key = anonymizer.Append(key[:0], keys[i].Text)
@@ -72,33 +72,24 @@ func (d *Writer) NewFormatter() func(*bytes.Buffer, []keyset.Key) {
 			for _, c := range d.columns {
 				record = append(record, c.text(&keys[i], key))
 			}
-			_ = records.Write(record)
+			records.Write(record...)
 		}
 	}
 }
 
 // PrintLeaks prints which properties of the original keys the output still reveals.
 func (d *Writer) PrintLeaks(w io.Writer) {
-	var l template.Leaks
+	var keys, longer uint64
 	for _, a := range d.anonymizers {
-		l.Join(&a.Leaks)
+		keys += a.Keys
+		longer += a.Longer
 	}
 	say := func(format string, args ...any) { fmt.Fprintf(w, "analyze: "+format+"\n", args...) }
-	say("replaced the text of %s. Slots, lengths, delimiters, the kinds of pieces and which of them are equal stay the same.", human.Counted(l.Keys, "key"))
-	for kind, name := range []string{"number", "name", "identifier", "date", "IPv4 host"} {
-		if l.Left[kind] == 0 {
-			continue
-		}
-		why := fmt.Sprintf("no other text of that length and kind has the same CRC16; the longest has %s", human.Counted(l.Longest[kind], "byte"))
-		if template.Kind(kind) == template.Dates {
-			why = "dates are always kept"
-		}
-		say("%s of %s did not change (%s).", human.Count(l.Left[kind]), human.Counted(l.Pieces[kind], name), why)
+	say("replaced the text of %s. Slots, delimiters, the kinds of pieces and which of them are equal stay the same.", human.Counted(keys, "key"))
+	if longer > 0 {
+		say("%s became 6 to 8 bytes longer, to stay in the same slot.", human.Counted(longer, "key"))
 	}
-	if l.Unchanged > 0 {
-		say("%s did not change at all: too short, or only delimiters and dates.", human.Counted(l.Unchanged, "key"))
-	}
-	say("Each piece of the hashed part keeps its CRC16, from which likely names can be guessed (see " + shell.Program("analyze") + " anonymize --help).")
+	say("Each key keeps its CRC16, against which a guess of the whole key can be checked (see %s anonymize --help).", shell.Program("analyze"))
 }
 
 // column is a column of the CSV output.
