@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"slotbench/internal/app/analyze/dump"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 )
 
@@ -123,5 +125,23 @@ func TestRowsForATerminal(t *testing.T) {
 		if strings.ContainsAny(out.String(), "\x1b\u009b\a") || !strings.Contains(out.String(), `x1b[41m`) {
 			t.Errorf("%s: %q", format, out.String())
 		}
+	}
+}
+
+// TestNoControlsInNodesOrJSON checks the name of a node on a terminal, and JSON in a pipe.
+func TestNoControlsInNodesOrJSON(t *testing.T) {
+	const name = "a\u009b2J\u202eb"
+	topology := slot.Even(slot.DefaultCount, []slot.Node{{Host: name, Port: 1}})
+	for _, format := range []string{"csv", "jsonl"} {
+		var out bytes.Buffer
+		dump.NewRowWriter(format, topology, true).Write(&out, &keyset.Key{Text: []byte(name)})
+		if strings.ContainsAny(out.String(), "\u009b\u202e") {
+			t.Errorf("%s on a terminal: %q", format, out.String())
+		}
+	}
+	_, piped, _ := analyze(t, name+"\n", "dump", "-", "--format", "jsonl")
+	var row struct{ Key string }
+	if err := json.Unmarshal([]byte(piped), &row); err != nil || row.Key != name || strings.ContainsAny(piped, "\u009b\u202e") {
+		t.Errorf("JSON in a pipe: %q, %v", piped, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
@@ -95,7 +96,8 @@ type clientColumns struct {
 }
 
 func (c *clientColumns) heads() string {
-	return strings.ReplaceAll("@ Requests,@ Average Latency,@ Total Bytes,@ Total Bytes TX,@ Total Bytes RX", "@", c.command)
+	name := c.command
+	return output.CSVCells(name+" Requests", name+" Average Latency", name+" Total Bytes", name+" Total Bytes TX", name+" Total Bytes RX")
 }
 
 func (c *clientColumns) requests(second int) string {
@@ -108,7 +110,7 @@ func (c *clientColumns) cells(second int) string {
 }
 
 func (c *clientColumns) writeDistribution(out *bytes.Buffer) {
-	fmt.Fprintf(out, "\nFull-Test %s Latency\nLatency (<= msec),Percent\n", c.command)
+	fmt.Fprintf(out, "\n%s\nLatency (<= msec),Percent\n", output.CSVCells("Full-Test "+c.command+" Latency"))
 	for _, p := range memtierDistribution(histogram(c.ResponseHDR)) {
 		fmt.Fprintf(out, "%8.3f,%.3f\n", p.millis, p.percent)
 	}

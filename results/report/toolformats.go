@@ -7,33 +7,43 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
 // RedisBenchmarkCSV writes a line for each operation in the format of
 // redis-benchmark --csv. The latencies are response times, in milliseconds.
+// A name that a spreadsheet would run as a formula gets a leading apostrophe.
 func RedisBenchmarkCSV(w io.Writer, rec *results.Record) error {
+	return writeBenchmarkCSV(w, rec, output.QuotedCSVCells)
+}
+
+// RedisBenchmarkOriginalCSV is like RedisBenchmarkCSV, but leaves names as the original does.
+func RedisBenchmarkOriginalCSV(w io.Writer, rec *results.Record) error {
+	return writeBenchmarkCSV(w, rec, output.UnguardedCSVCells)
+}
+
+func writeBenchmarkCSV(w io.Writer, rec *results.Record, line func(cells ...string) string) error {
 	if rec.Unfinished {
 		return errNoOperations
 	}
 	var out bytes.Buffer
-	fmt.Fprintln(&out, `"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max_latency_ms"`)
+	fmt.Fprintln(&out, line("test", "rps", "avg_latency_ms", "min_latency_ms", "p50_latency_ms", "p95_latency_ms", "p99_latency_ms", "max_latency_ms"))
 	for _, op := range rec.Operations {
 		l := op.Response
-		fmt.Fprintf(&out, `"%s","%s"`, strings.ReplaceAll(human.Clean(op.Name), `"`, `""`), decimals(op.OpsPerSec, 2))
+		cells := []string{human.Clean(op.Name), decimals(op.OpsPerSec, 2).String()}
 		for _, us := range []float64{l.Mean, l.Min, l.P50, l.P95, l.P99, l.Max} {
 			if l.Count == 0 {
 				us = 0
 			}
-			fmt.Fprintf(&out, `,"%.3f"`, us/1e3)
+			cells = append(cells, fmt.Sprintf("%.3f", us/1e3))
 		}
-		out.WriteByte('\n')
+		fmt.Fprintln(&out, line(cells...))
 	}
 	_, err := w.Write(out.Bytes())
 	return err

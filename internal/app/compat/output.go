@@ -104,7 +104,7 @@ func (t *Translation) WriteTest(w io.Writer, index int, rec *results.Record, fir
 	switch {
 	case o.CSV:
 		whole := results.Record{Operations: []results.Operation{{Name: test.Title, OpsPerSec: totals.CompletedPerSec(), Response: totals.Response}}}
-		_ = report.RedisBenchmarkCSV(&text, &whole)
+		_ = report.RedisBenchmarkOriginalCSV(&text, &whole)
 		if !first {
 			_, _ = text.ReadString('\n') // the header
 		}

@@ -37,7 +37,7 @@ func FuzzRowWriter(f *testing.F) {
 		var got, want bytes.Buffer
 		row := NewRow(key, nil)
 		NewRowWriter("jsonl", nil, false).Write(&got, key)
-		if err := report.NewJSONEncoder(&want).Encode(row); err != nil || got.String() != want.String() {
+		if err := report.NewJSONEncoder(&want).Encode(row); err != nil || got.String() != string(escapeControls(bytes.TrimSpace(want.Bytes())))+"\n" {
 			t.Errorf("got %s, want %s, error %v", &got, &want, err)
 		}
 		got.Reset()
