@@ -25,6 +25,9 @@ import (
 	"slotbench/internal/text/output"
 )
 
+// reportMode is the mode of a report's new files. They are private, since reports name keys.
+const reportMode = 0o600
+
 // outputFlags holds the flags of every command with a report.
 type outputFlags struct {
 	format  string
@@ -76,7 +79,7 @@ func (o *outputFlags) save(r output.Report) error {
 			var text bytes.Buffer
 			err := r.Write(&text, format, human.Style{Width: pageWidth})
 			if err == nil {
-				err = outfile.Write(path, text.Bytes(), 0o644)
+				err = outfile.Write(path, text.Bytes(), reportMode)
 			}
 			failed = cmp.Or(failed, err)
 		} else if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
@@ -98,9 +101,9 @@ func (o *outputFlags) saveMarkdown(r output.Report, path string) error {
 	var text bytes.Buffer
 	images, failed := r.WriteIllustrated(&text, o.name+"-")
 	for _, image := range images {
-		failed = cmp.Or(failed, outfile.Write(filepath.Join(o.folder, image.Name), image.Content, 0o644))
+		failed = cmp.Or(failed, outfile.Write(filepath.Join(o.folder, image.Name), image.Content, reportMode))
 	}
-	return cmp.Or(failed, outfile.Write(path, text.Bytes(), 0o644))
+	return cmp.Or(failed, outfile.Write(path, text.Bytes(), reportMode))
 }
 
 // fileEnding returns the end of the name of a format's file.
