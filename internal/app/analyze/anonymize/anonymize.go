@@ -87,7 +87,7 @@ func (d *Writer) PrintLeaks(w io.Writer) {
 	say := func(format string, args ...any) { fmt.Fprintf(w, "analyze: "+format+"\n", args...) }
 	say("replaced the text of %s. Slots, delimiters, the kinds of pieces and which of them are equal stay the same.", human.Counted(keys, "key"))
 	if longer > 0 {
-		say("%s became 6 to 8 bytes longer, to stay in the same slot.", human.Counted(longer, "key"))
+		say("%s grew by up to 8 bytes, to stay in the same slot.", human.Counted(longer, "key"))
 	}
 	say("Each key keeps its CRC16, against which a guess of the whole key can be checked (see %s anonymize --help).", shell.Program("analyze"))
 }
