@@ -56,7 +56,7 @@ func (l *loop) replyLimit(c *conn) int {
 
 // dropForReply closes a client whose reply has grown past replyLimit.
 func (l *loop) dropForReply(c *conn) {
-	l.server.log.Warn("closing a client whose reply is too long; see client-output-buffer-limit", "addr", c.client.Addr, "limit", l.replyLimit(c))
+	l.server.log.Warn("closing a client whose reply is too long for client-output-buffer-limit or ulimit -v", "addr", c.client.Addr, "limit", l.replyLimit(c))
 	l.server.outputLimitHits.Add(1)
 	l.close(c)
 }

@@ -55,9 +55,12 @@ func aofOptions(c server.AppendOnlyConfig) persist.AOFOptions {
 }
 
 // begin loads the keys from the file, and then begins to write changes to it.
-func (a *appendOnly) begin(ctx context.Context) (persist.AOFLoaded, error) {
+func (a *appendOnly) begin(ctx context.Context, data *disk) (persist.AOFLoaded, error) {
 	n := a.node
 	loaded, err := a.file.Load(ctx, aofKeys{n})
+	if err == nil && loaded.Files == 0 {
+		err = data.checkUnloaded()
+	}
 	if err == nil && n.raft != nil && loaded.Position.Known() {
 		// Even a replica takes a new id: it deletes expired keys until it knows its role.
 		err = n.control.moment(ctx, func() { n.primary.Inherit(loaded.Position) })

@@ -275,6 +275,14 @@ func TestSnapshotFileBesideAppendOnly(t *testing.T) {
 	if err := os.CopyFS(kept, os.DirFS(dir)); err != nil {
 		t.Fatal(err)
 	}
+	t.Run("append and save", func(t *testing.T) {
+		config := testConfig(t)
+		withAOF(dir)(&config)
+		savingIn(dir)(&config)
+		if err := newNode(t, Config{Server: config}).Run(testkit.Context(t)); err == nil || !strings.Contains(err.Error(), "would overwrite it") {
+			t.Errorf("got %v, want a refusal", err)
+		}
+	})
 	var log strings.Builder
 	t.Run("append", func(t *testing.T) {
 		addr := startLogged(t, withAOF(dir), slog.New(slog.NewTextHandler(&log, nil)))

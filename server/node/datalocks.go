@@ -23,12 +23,12 @@ func newDataLocks(c *server.Config) *dataLocks {
 	return &dataLocks{
 		snapshot: dataLock{
 			data:   filepath.Join(c.Dir, c.Saving.Filename),
-			path:   filepath.Join(c.Dir, c.Saving.Filename+".lock"),
+			path:   filepath.Join(c.Dir, "."+c.Saving.Filename+".lock"),
 			advice: "give each server its own --dir or --dbfilename, or turn saving off with --save ''",
 		},
 		appendOnly: dataLock{
 			data:   filepath.Join(c.Dir, aof.Folder, aof.Filename),
-			path:   filepath.Join(c.Dir, aof.Folder+"."+aof.Filename+".lock"),
+			path:   filepath.Join(c.Dir, "."+aof.Folder+"."+aof.Filename+".lock"),
 			advice: "give each server its own --dir or --appenddirname",
 		},
 	}
@@ -52,7 +52,8 @@ func (l *dataLocks) takeFor(c *server.Config) error {
 // Close releases both locks.
 func (l *dataLocks) Close() error { return errors.Join(l.snapshot.release(), l.appendOnly.release()) }
 
-// dataLock is the lock of one data file. Each save replaces that file, so the lock is on an empty file beside it.
+// dataLock is the lock of one data file. Each save replaces that file, so the lock is on an empty
+// file beside it. That one is hidden, or FOLDER/* would pass it to programs that read backups.
 type dataLock struct {
 	data   string // the data file
 	path   string // the empty file

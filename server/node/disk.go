@@ -141,6 +141,20 @@ func (d *disk) exists() bool {
 	return !errors.Is(err, os.ErrNotExist)
 }
 
+// checkUnloaded is for a node that starts empty, with a new append-only file. It returns an error
+// if the save points would put that emptiness in place of a snapshot file.
+func (d *disk) checkUnloaded() error {
+	const advice = "To keep its keys, start the server with appendonly no, and then send CONFIG SET appendonly yes"
+	switch {
+	case !d.exists():
+	case len(d.node.server.Saving().Points) > 0:
+		return fmt.Errorf("%s is not loaded, since appendonly is yes, and the next save would overwrite it. %s. To start empty, move it away", d.path(), advice)
+	default:
+		d.node.config.Log.Warn("the snapshot file is not loaded, since appendonly is yes. "+advice, "file", d.path())
+	}
+	return nil
+}
+
 // load loads the snapshot file, if it exists. Meanwhile, clients get the error
 // LOADING.
 func (d *disk) load(ctx context.Context) error {

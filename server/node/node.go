@@ -332,7 +332,7 @@ func (n *Node) load(ctx context.Context, data *disk) error {
 		return data.load(ctx)
 	}
 	data.loading(0)
-	loaded, err := n.aof.begin(ctx)
+	loaded, err := n.aof.begin(ctx, data)
 	found := loaded.Files > 0
 	data.loadingEnds()
 	switch {
@@ -340,10 +340,6 @@ func (n *Node) load(ctx context.Context, data *disk) error {
 		return nil // the node is shutting down
 	case err != nil:
 		return err
-	}
-	if !found && data.exists() {
-		n.config.Log.Warn("the snapshot file is not loaded, since appendonly is yes. To keep its keys, stop the server, start it with appendonly no, and then turn it on with CONFIG SET",
-			"file", data.path())
 	}
 	if found && n.raft != nil {
 		n.diverged.noteLoaded(loaded.Position)
