@@ -95,6 +95,9 @@ with 1. Ctrl-C is the regular end of --follow, but not of --switch.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if connflags.NamesTwoPasswordFiles(cmd.Flags()) {
+				return app.Usagef("--password-file is for both sides: put a side's own in quotes with it, as in 'URL --password-file FILE'")
+			}
 			return o.run(cmd.Context(), args, cmd.Flags().Changed)
 		},
 	}

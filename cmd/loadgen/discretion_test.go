@@ -121,6 +121,18 @@ func TestSecretOfACommandEventIsNotShown(t *testing.T) {
 	}
 }
 
+// A command line without the arguments of its events cannot be pasted.
+func TestRefusalOfADrillNamesOnlyTheFlag(t *testing.T) {
+	t.Parallel()
+	addr := peer.Start(t)
+	peer.Dial(t, addr).Text("SET", "own", "value")
+	p := start(t, "redis://"+addr, "--event", "at=1s command node=0 run='CONFIG SET hz 50' undo='CONFIG SET hz 10'")
+	p.expectExit(exitUsage)
+	if text := p.stderr.String(); !strings.Contains(text, "repeat your command with --allow-data") {
+		t.Errorf("got %q", text)
+	}
+}
+
 // TestFailedUndoIsRepaired lets an undo command fail, so that it remains in the undo file.
 func TestFailedUndoIsRepaired(t *testing.T) {
 	testkit.Long(t)

@@ -32,6 +32,18 @@ func TestEachSideOfACopyHasItsPasswordFile(t *testing.T) {
 	}
 }
 
+func TestCopyRefusesTwoCommonPasswordFiles(t *testing.T) {
+	t.Parallel()
+	first, second := filepath.Join(t.TempDir(), "first"), filepath.Join(t.TempDir(), "second")
+	mustWrite(t, first, []byte("one"))
+	mustWrite(t, second, []byte("two"))
+	p := start(t, "copy", "127.0.0.1:1", "--password-file", first, "127.0.0.1:2", "--password-file", second)
+	p.expectExit(exitUsage)
+	if text := p.stderr.String(); !strings.Contains(text, "for both sides") {
+		t.Errorf("got %q", text)
+	}
+}
+
 func TestSplitSide(t *testing.T) {
 	common := endpoint.Credentials{User: "all"}.WithPassword("shared")
 	for _, text := range []string{"host:1", "my backups/dump.rdb", "unix:///a b/redis.sock", "-"} {

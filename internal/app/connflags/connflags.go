@@ -43,8 +43,9 @@ func RegisterSentinelPasswordFile(f *pflag.FlagSet, c *endpoint.Credentials) {
 
 // passwordFile is the value of a flag such as --password-file. It reads the file at once.
 type passwordFile struct {
-	path string
-	to   *endpoint.Credentials
+	path     string
+	to       *endpoint.Credentials
+	replaced bool // the flag has named another file before
 }
 
 func (p *passwordFile) String() string { return p.path }
@@ -52,9 +53,15 @@ func (p *passwordFile) Type() string   { return "string" }
 
 // Set implements pflag.Value.
 func (p *passwordFile) Set(path string) (err error) {
+	p.replaced = p.replaced || p.path != "" && p.path != path
 	p.path = path
 	*p.to, err = p.to.WithPasswordFile(path)
 	return err
+}
+
+// NamesTwoPasswordFiles reports whether --password-file was given with different files. Only the last counts.
+func NamesTwoPasswordFiles(f *pflag.FlagSet) bool {
+	return f.Lookup("password-file").Value.(*passwordFile).replaced
 }
 
 // Files returns the paths of the passwords, certificates and keys that the given flags name.

@@ -10,7 +10,7 @@ import (
 // may repeat the command's arguments, so only its kind remains. Other errors, and nil, stay as they are.
 func WithoutReply(err error) error {
 	if reply, isReply := ErrorReply(err); isReply {
-		return fmt.Errorf("the server replied %s", discreet.ErrorReply(reply))
+		return fmt.Errorf("the server replied %s; redis-cli would show the rest, which may hold secrets", discreet.ErrorReply(reply))
 	}
 	return err
 }

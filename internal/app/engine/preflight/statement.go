@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/app/lostwrites"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/discreet"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
@@ -178,7 +179,11 @@ func RefusalOf(statements ...*Statement) error {
 		return nil
 	}
 	command := lists.Map(statements[0].run.Command, shell.Word)
-	if flags, agreeable := all.Flags(); agreeable && len(command) > 0 {
+	switch flags, agreeable := all.Flags(); {
+	case !agreeable || len(command) == 0:
+	case strings.Contains(strings.Join(command, " "), discreet.Mark): // it lacks the arguments of an event, and so cannot be pasted
+		paragraphs = append(paragraphs, "To agree, repeat your command with "+strings.Join(flags, " "))
+	default:
 		if slices.ContainsFunc(statements, func(s *Statement) bool { return s.run.Target.Cluster.Access().Password != "" }) {
 			paragraphs = append(paragraphs, "Passwords are not shown: give them as before.")
 		}
