@@ -14,7 +14,7 @@ func TestAllCSVIsGuarded(t *testing.T) {
 	enterModule(t)
 	const writer = "internal/text/output/csv.go"
 	allowed := map[string][]string{
-		"csv.NewWriter":     {writer, "internal/app/run/programs.go"}, // the second makes the value of a flag
+		"csv.NewWriter":     {writer, "internal/app/run/hiddenevents.go"}, // the second makes the value of a flag
 		"csv.Writer":        {writer},
 		"UnguardedCSVCells": {writer, "results/report/toolformats.go"},
 		"OriginalCSV":       {"results/report/toolformats.go", "internal/app/compat/output.go"},
