@@ -96,7 +96,7 @@ func (g *busGuard) clearMarks(ctx context.Context, b *bus, pair Batch, moves []t
 
 // misleadDestination tells the destination of a move that its slot belongs to a third primary, and lets
 // the source broadcast the truth. A client that believes the destination meanwhile is redirected
-// once more. If we end half way, the next pings of both set the destination right.
+// once more. If we end half way, the next pings of the source and the third set the destination right.
 func (g *busGuard) misleadDestination(ctx context.Context, b *bus, move targets.Move) error {
 	if err := b.look(ctx); err != nil {
 		return err
@@ -131,7 +131,8 @@ func (g *busGuard) misleadDestination(ctx context.Context, b *bus, move targets.
 //
 // The destination will pass that on to the source and its replicas, who ignore it only if they know the
 // primary's epoch already. So all servers must know it, and no other primary may share it, since one of the two would raise it.
-func settledThird(b *bus, source, destination *busServer) *busServer {
+// Of those, it takes the one with the lowest epoch, against which any ping of the source is likeliest to win.
+func settledThird(b *bus, source, destination *busServer) (lowest *busServer) {
 	for _, third := range b.servers {
 		if third == source || third == destination || !(link{third, destination}).matters() {
 			continue
@@ -142,11 +143,12 @@ func settledThird(b *bus, source, destination *busServer) *busServer {
 		isShared := slices.ContainsFunc(third.view.Primaries, func(p clusternodes.Primary) bool {
 			return p.ID != third.ID && third.view.Statuses[p.ID].Epoch == epoch
 		})
-		if isPrimary && !isUnknown && !isShared {
-			return third
+		isSettled := isPrimary && !isUnknown && !isShared
+		if isSettled && (lowest == nil || epoch < lowest.view.OwnEpoch()) {
+			lowest = third
 		}
 	}
-	return nil
+	return lowest
 }
 
 // omitSlot makes a source broadcast all of its slots but one, which it returns. A marked slot
