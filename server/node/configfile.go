@@ -43,7 +43,9 @@ func (o *options) readFile(name string, stdin io.Reader) error {
 		directives, readErr = configfile.Load(path, dir)
 	}
 	faults := []error{readErr}
-	o.places = map[string]string{}
+	if o.places == nil {
+		o.places = map[string]string{}
+	}
 	for _, d := range directives {
 		if instead, ok := server.PassOver(d.Name, d.Value()); ok {
 			o.ignored = append(o.ignored, ignoredDirective{d, instead})
@@ -61,6 +63,13 @@ func (o *options) readFile(name string, stdin io.Reader) error {
 		o.places[d.Name] = d.Place()
 	}
 	return errors.Join(faults...)
+}
+
+// include reads a file like readFile, but CONFIG REWRITE does not write to it.
+func (o *options) include(path string) error {
+	first := o.config.File
+	defer func() { o.config.File = first }()
+	return o.readFile(path, strings.NewReader(""))
 }
 
 // logIgnored logs the ignored directives.

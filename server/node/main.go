@@ -37,6 +37,9 @@ const parentOption = "exit-with-parent-fd"
 // slotsOption is the option for the number of hash slots.
 const slotsOption = "cluster-slots"
 
+// includeOption reads a further configuration file, as in Redis. It keeps a password off the command line.
+const includeOption = "include"
+
 // options holds the parsed command line.
 type options struct {
 	config   server.Config
@@ -198,6 +201,8 @@ func (o *options) set(name string, values []string) error {
 	case name == "version":
 		o.version = true
 		return nil
+	case name == includeOption && len(values) == 1:
+		return o.include(values[0])
 	case name != parentOption && name != slotsOption && !server.IsParameter(name):
 		return fmt.Errorf("unknown option --%s", name)
 	case len(values) == 0:
@@ -240,10 +245,11 @@ func printHelp(w io.Writer, all bool) {
 Every option. They are those of redis-server, and override FILE.
 
 %s  --%-28s number of hash slots, a power of two ("%d")
+  --%-28s read a further configuration file
   --%-28s end when this inherited file descriptor closes
   --%-28s print the options that are often used
   --%-28s print the version
-`, shell.Program("server"), parameters, slotsOption, slot.DefaultCount, parentOption, "help", "version")
+`, shell.Program("server"), parameters, slotsOption, slot.DefaultCount, includeOption, parentOption, "help", "version")
 		return
 	}
 	const mark = "\n  --" // the text before each parameter

@@ -137,6 +137,17 @@ func TestSavePointsOfTheCommandLine(t *testing.T) {
 	}
 }
 
+func TestIncludeOverridesEarlierOptions(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "more.conf")
+	if err := os.WriteFile(path, []byte("hz 30\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	o, err := parse([]string{"--hz", "20", "--include", path}, nil)
+	if err != nil || o.config.Hz != 30 || o.config.File.Path != "" {
+		t.Errorf("got hz %d, the file %q, %v; want 30, and no file to rewrite", o.config.Hz, o.config.File.Path, err)
+	}
+}
+
 // Protected mode turns clients of other machines away, but not their nodes.
 func TestProgramListensOnLoopbackByDefault(t *testing.T) {
 	_, addr, _ := startChild(t)

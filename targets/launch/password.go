@@ -52,7 +52,7 @@ func (s *Servers) Begin(reached nodes.Options, privacy Privacy) {
 // withPassword returns the description of a server that demands the password.
 func (p Privacy) withPassword(spec Spec, password string) Spec {
 	const path = OwnFolder + "/" + passwordFile
-	lines := "requirepass %[1]s\nmasterauth %[1]s\n"
+	lines := "requirepass %[1]s\nmasteruser default\nmasterauth %[1]s\n"
 	switch p {
 	case Public:
 		return spec
