@@ -35,8 +35,8 @@ keys, except logs of operations and slot statistics.
 Six digits in the hashed part (the hash tag, or the whole key) keep a key in its
 slot. They overwrite the end of an identifier of 22 bytes or more, such as a
 UUID. Without one, the key grows: user:17 becomes qwer:83407719, and user:ann
-becomes qwer:zkd:407719. A key that a spreadsheet would take for a formula gets
-a leading _.
+becomes qwer:zkd:407719. So equal numbers stay equal only up to those digits. A
+key that a spreadsheet would take for a formula gets a leading _.
 
 Key lines become key lines. Inputs with more information become CSV: key, bytes,
 ops, type, encoding, num_elements, ttl (for an RDB file, the longest of its

@@ -18,7 +18,7 @@ import (
 // of the side and its login. The side's own flags outrank the common ones.
 func splitSide(role, text string, common endpoint.Credentials) (name string, login endpoint.Credentials, err error) {
 	words := run.Words(text)
-	hasFlags := len(words) > 1 && strings.HasPrefix(words[1], "--")
+	hasFlags := len(words) > 1 && strings.HasPrefix(words[1], "-")
 	if _, err := os.Stat(text); err == nil || !hasFlags { // paths may have blanks
 		return text, common, nil
 	}

@@ -54,6 +54,9 @@ func TestSplitSide(t *testing.T) {
 	if name, login, err := splitSide("source", "host:1 --user own", common); name != "host:1" || login.User != "own" || !login.HasPassword() {
 		t.Errorf("its own user: got %q, %v, %v", name, login, err)
 	}
+	if _, _, err := splitSide("source", "host:1 -a plum4711", common); err == nil || strings.Contains(err.Error(), "plum4711") {
+		t.Errorf("a password after -a: got %v", err)
+	}
 	for _, text := range []string{"host:1 --verify", "host:1 --password-file", "host:1 --user a b", "dump.rdb --user a"} {
 		if _, _, err := splitSide("source", text, common); !isUsageError(err) {
 			t.Errorf("%q: got %v, want an error of usage", text, err)

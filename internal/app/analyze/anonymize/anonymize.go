@@ -85,7 +85,7 @@ func (d *Writer) PrintLeaks(w io.Writer) {
 		longer += a.Longer
 	}
 	say := func(format string, args ...any) { fmt.Fprintf(w, "analyze: "+format+"\n", args...) }
-	say("replaced the text of %s. Slots, delimiters, the kinds of pieces and which of them are equal stay the same.", human.Counted(keys, "key"))
+	say("replaced the text of %s. Slots, delimiters, the kinds of pieces and which names are equal stay the same.", human.Counted(keys, "key"))
 	if longer > 0 {
 		say("%s grew by up to 8 bytes, to stay in the same slot.", human.Counted(longer, "key"))
 	}
