@@ -102,8 +102,10 @@ func TestRedirectedDescriptorKeepsItsOtherOutput(t *testing.T) {
 }
 
 func TestPermissionsOfTheFileDecide(t *testing.T) {
-	if os.Getuid() == 0 {
-		t.Skip("root may write everything")
+	if os.Getuid() == 0 { // root may write everything
+		const nobody = 65534
+		must(t, syscall.Seteuid(nobody))
+		t.Cleanup(func() { must(t, syscall.Seteuid(0)) })
 	}
 	t.Chdir(t.TempDir())
 	must(t,

@@ -18,7 +18,7 @@ var balanceRows = []row{
 	{name: "analyze balance names all rights", rights: "analyze keys", on: only(cluster), ci: cluster, changes: "^slots ", check: func(s *site) {
 		refusal := s.start(balance + " --apply").wait(1)
 		s.says(refusal, "nothing was moved", "!half moved", "+set") // without SET, slots would move without the lock
-		named := regexp.MustCompile(`ACL SETUSER \S+( '?\+\S+)+`).FindString(refusal.text)
+		named := regexp.MustCompile(`ACL SETUSER \S+( '?[+&]\S+)+`).FindString(refusal.text)
 		s.Grant(rulesOf(s.t, "analyze keys, +"+named, s.variant))
 		s.dryRun(balance)
 		s.run(balance + " --apply")
