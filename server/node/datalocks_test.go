@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/testkit"
 	"slotbench/server"
 )
 
@@ -44,7 +45,7 @@ func TestCommandsWriteNoFileOfAnotherNode(t *testing.T) {
 	inDir := func(c *server.Config) { c.Dir = dir }
 	first, second := dial(t, startNode(t, inDir)), dial(t, startNode(t, inDir))
 	first.expect("SAVE", "+OK\r\n")
-	first.expect("CONFIG SET appendonly yes", "+OK\r\n")
+	testkit.Until(t, "the first node has loaded its keys", func() bool { return first.do("CONFIG SET appendonly yes") == "+OK\r\n" })
 	for _, line := range []string{"SAVE", "BGSAVE", "SHUTDOWN SAVE", "BGREWRITEAOF", "CONFIG SET appendonly yes", `CONFIG SET save "60 1"`} {
 		if got := second.do(line); !strings.HasPrefix(got, "-ERR") {
 			t.Errorf("%s = %q, want an error", line, got)
@@ -54,19 +55,19 @@ func TestCommandsWriteNoFileOfAnotherNode(t *testing.T) {
 
 func TestNewDataFilesArePrivate(t *testing.T) {
 	dir := t.TempDir()
-	c := dial(t, startNode(t, appendingIn(dir)))
+	c := dialLoaded(t, startNode(t, appendingIn(dir)))
 	wantPerm := func(name string, want os.FileMode) {
 		t.Helper()
 		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Mode().Perm() != want {
 			t.Errorf("%s: got %v, %v; want the permissions %v", name, info, err, want)
 		}
 	}
-	c.expect("SAVE", "+OK\r\n")
+	c.Text("SAVE")
 	wantPerm("dump.rdb", 0o600)
 	wantPerm("appendonlydir", 0o700)
 	if err := os.Chmod(filepath.Join(dir, "dump.rdb"), 0o640); err != nil {
 		t.Fatal(err)
 	}
-	c.expect("SAVE", "+OK\r\n")
+	c.Text("SAVE")
 	wantPerm("dump.rdb", 0o640)
 }
