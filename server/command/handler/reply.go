@@ -63,8 +63,11 @@ func (c *Call) makeRoom(length int) (ok bool) {
 
 // Bulk writes a bulk string to the reply.
 func (c *Call) Bulk(b []byte) {
-	if c.Fits(len(b)) {
-		c.Out = AppendBulk(c.Out, b)
+	switch {
+	case hasRoomForShort(c.Out, b) && len(c.Out) < c.OutLimit: // a call of Fits would slow long ranges by a sixth
+		c.Out = appendShort(c.Out, b)
+	case c.Fits(len(b)):
+		c.Out = appendGrowing(c.Out, b)
 	}
 }
 
@@ -89,10 +92,20 @@ var bulkHeads = func() (heads [1000]uint64) {
 
 // AppendBulk appends a bulk string to out.
 func AppendBulk(out, b []byte) []byte {
-	room := out[len(out):cap(out)]
-	if len(b) >= len(bulkHeads) || len(room) < len(b)+len("$999\r\n\r\n") {
-		return appendGrowing(out, b)
+	if hasRoomForShort(out, b) {
+		return appendShort(out, b)
 	}
+	return appendGrowing(out, b)
+}
+
+// hasRoomForShort reports whether appendShort may be called.
+func hasRoomForShort(out, b []byte) bool {
+	return len(b) < len(bulkHeads) && cap(out)-len(out) >= len(b)+len("$999\r\n\r\n")
+}
+
+// appendShort appends a bulk string that has a head in bulkHeads, and fits into out.
+func appendShort(out, b []byte) []byte {
+	room := out[len(out):cap(out)]
 	head := bulkHeads[len(b)]
 	binary.LittleEndian.PutUint64(room, head)
 	from := int(head >> 56)
