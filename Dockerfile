@@ -1,6 +1,6 @@
 # The three programs in one image; docs/first-ten-minutes.md shows how to use it.
 # A published port reaches server only if it gets --bind '*'.
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags "-s -w" -o /out/ ./cmd/...

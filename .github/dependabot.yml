@@ -13,7 +13,6 @@ updates:
         patterns: ["*"]
         exclude-patterns:
           - github.com/redis/go-redis/v9 # it is measured, so its changes are read one by one
-          - github.com/nats-io/nats-server/v2 # from 2.15.4 on it needs Go 1.27, which would hold up the others
   - package-ecosystem: github-actions
     directory: "/"
     schedule:

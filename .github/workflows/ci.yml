@@ -28,8 +28,11 @@ jobs:
       - uses: actions/setup-go@v7
         id: go
         with:
-          go-version: "1.26" # as in release.yml; the nightly jobs take the oldest, from go.mod
+          go-version: "1.27" # as in release.yml; the nightly jobs take the oldest, from go.mod
           check-latest: true
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v3 # scripts/peers takes Valkey and the linters from conda-forge
       - uses: actions/cache@v6 # saved once for each set of dependencies and build flags
         if: github.event_name != 'schedule'
@@ -53,7 +56,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: go run ./cmd/loadgen
       - run: ./scripts/test

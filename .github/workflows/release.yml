@@ -21,7 +21,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26" # go.mod would give 1.26.0, without the later security fixes
+          go-version: "1.27" # go.mod would give 1.27.0, without the later security fixes
           check-latest: true
           cache: false
       - name: Measure with this machine's package

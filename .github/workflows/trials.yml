@@ -36,6 +36,9 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v3
       - run: sudo env "PATH=$PATH" scripts/peers
       - run: scripts/portable
@@ -47,6 +50,9 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v3
       - run: sudo env "PATH=$PATH" scripts/peers
       - run: scripts/test --race
@@ -60,6 +66,9 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v3
       - run: sudo env "PATH=$PATH" scripts/peers
       - run: scripts/trials staging
@@ -84,9 +93,9 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26" # the Go that builds the releases
+          go-version: "1.27" # the Go that builds the releases
           check-latest: true
-      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/...
+      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
   short:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -95,6 +104,9 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v3
       - name: Install servers, clients and validators
         run: |

@@ -13,7 +13,7 @@ import (
 
 // module writes a module, and makes it the current folder.
 func module(t *testing.T, files map[string]string) (root string) {
-	tree := fstest.MapFS{"go.mod": {Data: []byte("module m\n\ngo 1.26\n")}}
+	tree := fstest.MapFS{"go.mod": {Data: []byte("module m\n\ngo 1.27\n")}}
 	for name, text := range files {
 		tree[name] = &fstest.MapFile{Data: []byte(text)}
 	}

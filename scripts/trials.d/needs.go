@@ -31,7 +31,7 @@ var (
 	redisBenchmark = program("redis-benchmark", peers)
 	valkey         = program("valkey-server", "run scripts/peers with micromamba on PATH")
 	taskset        = program("taskset", "install util-linux")
-	npm            = program("npm", "install Node.js")
+	npm            = program("npm", "install Node.js 26")
 	actionlint     = program("actionlint", condaForge)
 	compose        = program("docker-compose", condaForge)
 	kubectl        = program("kubectl-convert", "install kubernetes-client from conda-forge")

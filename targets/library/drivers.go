@@ -31,12 +31,12 @@ type interpreter struct {
 	variable string   // the environment variable that can name another interpreter
 	names    []string // file names to look for in PATH
 	flag     string   // the option that takes the program's source, such as -c
-	install  string   // commands that install it
+	install  string   // how to install it
 }
 
 var (
 	python = &interpreter{"PYTHON", []string{"python3", "python"}, "-c", "apt-get install python3, or brew install python"}
-	node   = &interpreter{"NODE", []string{"node", "nodejs"}, "-e", "apt-get install nodejs npm, or brew install node"}
+	node   = &interpreter{"NODE", []string{"node", "nodejs"}, "-e", "Node.js 26 from nodejs.org, or brew install node"}
 )
 
 var builtins = []builtin{

@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 )
@@ -27,30 +25,11 @@ type collection struct {
 	// the fields of a hash to the packedLength of their values. It is nil if
 	// they are not tracked. While they are tracked, c.minLen equals c.maxLen.
 	members  map[string]float64
-	order    scoreOrder        // the members of a sorted set in order; nil until it is needed
+	order    *scoreOrder       // the members of a sorted set in order; nil until it is needed
 	expiries map[string]expiry // of those members that expire; nil if none ever did
 	// list holds hashes of a list's elements, or nil if they are not tracked.
 	list        *list
 	memoryBytes int // approximate memory used by c.members, c.order and c.list
-}
-
-// scored is a member of a sorted set with its score.
-type scored struct {
-	score  float64
-	member string
-}
-
-// scoreOrder holds members by score, and finds them by rank. It hides the B-tree, which
-// every package that can reach its type would compile again.
-type scoreOrder interface {
-	Set(scored) (replaced scored, existed bool)
-	Delete(scored) (deleted scored, existed bool)
-	GetAt(rank int) (member scored, exists bool)
-	Len() int
-}
-
-func before(a, b scored) bool {
-	return a.score < b.score || a.score == b.score && a.member < b.member
 }
 
 // The approximate memory for an element in addition to its text.
@@ -150,9 +129,9 @@ func (s *Keyspace) set(c *collection, member []byte, value float64) (isNew bool)
 	c.members[name] = value
 	if c.order != nil {
 		if known {
-			c.order.Delete(scored{old, name})
+			c.order.remove(scored{old, name})
 		}
-		c.order.Set(scored{value, name})
+		c.order.add(scored{value, name})
 	}
 	if !known {
 		c.addedOne()
@@ -170,7 +149,7 @@ func (s *Keyspace) unset(c *collection, member []byte) bool {
 	delete(c.members, string(member))
 	delete(c.expiries, string(member))
 	if c.order != nil {
-		c.order.Delete(scored{old, string(member)})
+		c.order.remove(scored{old, string(member)})
 	}
 	c.removed(1)
 	s.subtractMemory(c, memberBytes+len(member))
@@ -186,11 +165,11 @@ func (s *Keyspace) subtractMemory(c *collection, bytes int) {
 
 // ordered returns the members of a sorted set in order. The members must be
 // tracked.
-func (s *Keyspace) ordered(c *collection) scoreOrder {
+func (s *Keyspace) ordered(c *collection) *scoreOrder {
 	if c.order == nil {
-		c.order = btree.NewBTreeGOptions(before, btree.Options{NoLocks: true, Degree: 8})
+		c.order = &scoreOrder{}
 		for member, score := range c.members {
-			c.order.Set(scored{score, member})
+			c.order.add(scored{score, member})
 		}
 		c.memoryBytes += orderedBytes * len(c.members)
 		s.elementBytes += orderedBytes * len(c.members)

@@ -1,7 +1,7 @@
 package aof
 
 import (
-	"sort"
+	"slices"
 	"strings"
 
 	"slotbench/internal/redis/geo"
@@ -119,7 +119,7 @@ func (s *Keyspace) storePlaces(source, to []byte, n *geoQuery, known bool) {
 		}
 	}
 	if n.count > 0 && n.count < len(near) {
-		sort.Slice(near, func(i, j int) bool { return before(near[i], near[j]) })
+		slices.SortFunc(near, compareScored)
 		near = near[:n.count]
 	}
 	result := newCollection(rdb.SortedSet)

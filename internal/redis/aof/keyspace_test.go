@@ -44,6 +44,7 @@ func TestKeysAfterCommands(t *testing.T) {
 		{"HSET h f 1 g 2; HSET h f 3; HDEL h f x g", ""},
 		{"ZADD z 1 a 2 b 2 c; ZREMRANGEBYSCORE z (1 2; ZPOPMIN z", ""},
 		{"ZADD z 1 a 1 b 1 c; ZREMRANGEBYLEX z [b +", "0:z=zset/1"},
+		{"ZADD z 1 a 2 b; ZADD to 1 c; ZRANGESTORE to z -inf +inf BYSCORE LIMIT -1 2", "0:z=zset/2"},
 		{"SADD a x y; SADD b y z; SINTERSTORE c a b; SDIFFSTORE d a a; ZUNIONSTORE e 2 a b", "0:a=set/2 0:b=set/2 0:c=set/1 0:e=zset/3"},
 		{"RPUSH l a b a c a; LREM l -2 a; LTRIM l 1 -2", "0:l=list/1"},
 		{"XADD s 1-1 f v; XADD s MAXLEN = 1 1-2 f v; XDEL s 1-2", "0:s=stream/0"},

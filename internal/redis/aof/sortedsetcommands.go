@@ -148,12 +148,8 @@ func outside(member, end string, above bool) bool {
 func between(below, above func(scored) bool) selection {
 	return selection{find: func(s *Keyspace, z *collection) (from, to int) {
 		order := s.ordered(z)
-		at := func(i int) scored {
-			m, _ := order.GetAt(i)
-			return m
-		}
-		from = sort.Search(order.Len(), func(i int) bool { return !below(at(i)) })
-		return from, from + sort.Search(order.Len()-from, func(i int) bool { return above(at(from + i)) })
+		from = sort.Search(order.len(), func(i int) bool { return !below(order.at(i)) })
+		return from, from + sort.Search(order.len()-from, func(i int) bool { return above(order.at(from + i)) })
 	}}
 }
 
@@ -178,8 +174,7 @@ func (s *Keyspace) takeRange(name []byte, part selection) {
 		from, to := part.find(s, z)
 		order := s.ordered(z)
 		for range to - from {
-			m, _ := order.GetAt(from)
-			s.unset(z, []byte(m.member))
+			s.unset(z, []byte(order.at(from).member))
 		}
 	case part.byNumber != nil && z.minLen == z.maxLen:
 		from, to := part.byNumber(int(z.maxLen))
@@ -221,6 +216,9 @@ func (s *Keyspace) storeRange(c *Command) {
 		}
 		if at := c.option(5, "LIMIT"); at > 0 {
 			offset, count := c.number(at+1, 0), c.number(at+2, -1)
+			if offset < 0 { // selects nothing
+				offset, count = 0, 0
+			}
 			left := int(limited(uint64(to-from), offset, count))
 			if reverse {
 				to -= min(offset, to-from)
@@ -231,7 +229,7 @@ func (s *Keyspace) storeRange(c *Command) {
 			}
 		}
 		for i := from; i < to; i++ {
-			m, _ := s.ordered(source).GetAt(i)
+			m := s.ordered(source).at(i)
 			s.addMember(result, []byte(m.member), m.score)
 		}
 	}
