@@ -21,10 +21,7 @@ import (
 // begin with. stored is the product with its version, as Product returns it. The built-in server
 // gets its build in place of the version that it imitates.
 func SystemCell(text string, began time.Time, target, stored, build string) human.Cell {
-	name, version := stored, ""
-	if i := strings.LastIndex(stored, " "); i >= 0 {
-		name, version = stored[:i], stored[i+1:]
-	}
+	name, version, _ := strings.CutLast(stored, " ")
 	if name == product.Reference {
 		version = build
 	}

@@ -158,15 +158,15 @@ func (p *fileParser) node(fields []string) error {
 // port are required.
 func parseAddress(m *Member, text string) error {
 	address, names, _ := strings.Cut(text, ",")
-	colon := strings.LastIndexByte(address, ':')
-	if colon < 0 {
+	host, ports, found := strings.CutLast(address, ":")
+	if !found {
 		return fmt.Errorf("address %q has no port", address)
 	}
-	m.Host = address[:colon]
+	m.Host = host
 	if !IsHost(m.Host) {
 		return fmt.Errorf("host %q has a character that hosts cannot have", m.Host)
 	}
-	port, busPort, hasBusPort := strings.Cut(address[colon+1:], "@")
+	port, busPort, hasBusPort := strings.Cut(ports, "@")
 	var err error
 	if m.Port, err = parsePort(port); err != nil {
 		return err

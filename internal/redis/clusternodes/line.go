@@ -220,10 +220,10 @@ func ParseAddr(text string) (slot.Node, error) {
 	if strings.Contains(name, "=") { // without a hostname, Redis 7.2 has shard-id=… in its place
 		name = ""
 	}
-	colon := strings.LastIndexByte(addr, ':') // IPv6 addresses have no brackets
-	port, err := strconv.ParseUint(addr[colon+1:], 10, 16)
-	if colon < 0 || err != nil {
+	host, digits, found := strings.CutLast(addr, ":") // IPv6 addresses have no brackets
+	port, err := strconv.ParseUint(digits, 10, 16)
+	if !found || err != nil {
 		return slot.Node{}, fmt.Errorf("address %q: want HOST:PORT", text)
 	}
-	return slot.Node{Host: strings.Trim(addr[:colon], "[]"), Port: int(port), Hostname: name}, nil
+	return slot.Node{Host: strings.Trim(host, "[]"), Port: int(port), Hostname: name}, nil
 }

@@ -125,11 +125,11 @@ func Redirect(text []byte, from string) (word, addr string) {
 	if len(words) < 3 || words[0] != "MOVED" && words[0] != "ASK" {
 		return "", ""
 	}
-	colon := strings.LastIndexByte(words[2], ':') // Redis writes an IPv6 address without brackets
-	if colon < 0 {
+	host, port, found := strings.CutLast(words[2], ":") // Redis writes an IPv6 address without brackets
+	if !found {
 		return "", ""
 	}
-	host, port := strings.Trim(words[2][:colon], "[]"), words[2][colon+1:]
+	host = strings.Trim(host, "[]")
 	if host == "" || host == "?" {
 		host, _, _ = net.SplitHostPort(from)
 	}

@@ -23,8 +23,8 @@ func CutScript(message string) (prose, script string) {
 // DropScript returns a message without its commands and their introduction.
 func DropScript(message string) string {
 	prose, script := CutScript(message)
-	if i := strings.LastIndex(prose, "\n"); i >= 0 && script != "" {
-		return strings.TrimSuffix(prose[:i], ".")
+	if earlierLines, _, found := strings.CutLast(prose, "\n"); found && script != "" {
+		return strings.TrimSuffix(earlierLines, ".")
 	}
 	return prose
 }
