@@ -8,6 +8,7 @@ const { setTimeout: pause } = require("node:timers/promises");
 const Redis = require("ioredis");
 
 const [kind, addr, mode, scriptFolder] = process.argv.slice(2);
+const url = `redis://${addr}`;
 const KEYS = 500;
 const pick = (n) => Math.floor(n * Math.random() ** 2);
 const times = (n, make) => Array.from({ length: n }, (_, i) => make(i));
@@ -16,7 +17,6 @@ const text = "v".repeat(300);
 
 // connect returns a client that saves its scripts, since Redis does not show them.
 function connect() {
-  const url = `redis://${addr}`;
   const options = { maxRetriesPerRequest: null };
   const client = mode === "cluster" ? new Redis.Cluster([url]) : new Redis(url, options);
   const define = client.defineCommand.bind(client);
@@ -33,9 +33,13 @@ async function forever(step) {
 
 // Each kind writes its first keys, and returns what it does for one user.
 const kinds = {
-  async sessions(client) {
-    const Store = require("connect-redis").default;
-    const store = new Store({ client });
+  async sessions() {
+    // connect-redis works only with the package redis.
+    const { RedisStore } = await import("connect-redis");
+    const { createClient, createCluster } = require("redis");
+    const client = mode === "cluster" ? createCluster({ rootNodes: [{ url }] }) : createClient({ url });
+    await client.connect();
+    const store = new RedisStore({ client });
     const session = { cookie: {}, text };
     await fill((i) => store.set(`${i}`, session));
     let requests = 0; // SETs come evenly, since the meter sees only parts of a replay
@@ -45,18 +49,21 @@ const kinds = {
       await (++requests % 10 === 0 ? store.set(id, session) : store.touch(id, session));
     };
   },
-  async bullmq(connection) {
+  async bullmq() {
+    const connection = connect();
     const { Queue, Worker } = require("bullmq");
     const queue = new Queue("{mail}", { connection });
     await new Worker("{mail}", async () => "sent", { connection }).waitUntilReady();
     return () => queue.add("send", { text }, { removeOnComplete: 100 });
   },
-  async limiter(storeClient) {
+  async limiter() {
+    const storeClient = connect();
     const { RateLimiterRedis } = require("rate-limiter-flexible");
     const limiter = new RateLimiterRedis({ storeClient, points: 1e6, duration: 60 });
     return () => limiter.consume(pick(KEYS));
   },
-  async leaderboard(client) {
+  async leaderboard() {
+    const client = connect();
     await fill((i) => client.zadd("board", i, `player:${i}`));
     return async () => {
       await client.zincrby("board", 1, `player:${pick(KEYS)}`);
@@ -64,21 +71,24 @@ const kinds = {
       await client.zrevrange("board", 0, 49, "WITHSCORES");
     };
   },
-  async mget(client) {
+  async mget() {
+    const client = connect();
     await fill((i) => client.set(`item:{${i % 5}}:${i}`, text, "EX", 3600));
     return () => {
       const tag = pick(5);
       return client.mget(times(10, () => `item:{${tag}}:${5 * pick(KEYS / 4) + tag}`));
     };
   },
-  async pipelines(client) {
+  async pipelines() {
+    const client = connect();
     await fill((i) => client.set(`row:{${i % 5}}:${i}`, text));
     return () => {
       const tag = pick(5);
       return client.pipeline(times(50, () => ["get", `row:{${tag}}:${5 * pick(KEYS / 5) + tag}`])).exec();
     };
   },
-  async group(client) {
+  async group() {
+    const client = connect();
     await client.xgroup("CREATE", "events", "readers", "$", "MKSTREAM");
     const reader = connect();
     forever(async () => {
@@ -89,7 +99,7 @@ const kinds = {
   },
 };
 
-kinds[kind](connect()).then(async (step) => {
+kinds[kind]().then(async (step) => {
   await step();
   console.log("running");
   await forever(() => step().then(() => pause(5)));

@@ -41,7 +41,7 @@ fails if a limit is missed without a notice, and with -strict also with one.
 //go:embed application.js
 var application []byte
 
-const libraries = "ioredis@5.11.1 bullmq@5.81.6 connect-redis@7.1.1 express-session@1.19.0 rate-limiter-flexible@5.0.5"
+const libraries = "ioredis@6.2.0 redis@6.4.0 bullmq@6.9.14 connect-redis@11.0.0 express-session@1.19.0 rate-limiter-flexible@11.10.0"
 
 type options struct {
 	duration time.Duration
