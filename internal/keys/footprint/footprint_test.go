@@ -14,10 +14,10 @@ func TestData(t *testing.T) {
 		info(all): 900,
 		info(all, "mem_total_replication_buffers:50", "mem_replication_backlog:30", "mem_clients_slaves:10", "mem_clients_normal:5"): 845,
 		info(all, "mem_replication_backlog:30", "mem_clients_slaves:10"):                                                             860,
-		info(all, "mem_clients_normal:5000"):                                                                                         0,
-		info(all, "mem_allocator:go"):                                                                                                600,
-		info(all, "used_memory_scripts:50", "used_memory_vm_total:200", "redis_version:7.2.4"):                                       850,
-		info(all, "used_memory_scripts:50", "used_memory_vm_total:200", "redis_version:8.0.0"):                                       650,
+		info(all, "mem_clients_normal:5000"): 0,
+		info(all, "mem_allocator:go"):        600,
+		info(all, "used_memory_scripts:50", "used_memory_vm_total:200", "redis_version:7.2.4"): 850,
+		info(all, "used_memory_scripts:50", "used_memory_vm_total:200", "redis_version:8.0.0"): 650,
 	} {
 		if got := Parse("a", text).Data(); got != want {
 			t.Errorf("%q: %d, want %d", text, got, want)

@@ -12,7 +12,7 @@ import (
 )
 
 // tablewriter pads and aligns the cells. They reach it escaped, folded and wrapped: it
-// escapes nothing, and its own limit on the width would cut numbers.
+// escapes only pipes, and its own limit on the width would cut numbers.
 
 // terminalLayout returns a table without borders. Two spaces between columns are easy
 // to read, and grep and awk can process the lines. A cell may have several lines.
