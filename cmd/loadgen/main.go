@@ -31,6 +31,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/cleanup"
+	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/cli"
@@ -59,6 +60,7 @@ func main() {
 		case launch.GuardArg:
 			os.Exit(launch.Guard())
 		case system.NodeArg:
+			host.RestartWithOneMallocArena()
 			os.Exit(node.Main(context.Background(), os.Args[2:], os.Stdout, os.Stderr))
 		case system.ResponderArg:
 			os.Exit(null.Main(os.Args[2:], os.Stderr))

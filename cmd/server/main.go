@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"slotbench/docs"
+	"slotbench/internal/base/host"
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/shell"
 	"slotbench/server"
@@ -22,6 +23,7 @@ import (
 const exitUsage = 2
 
 func main() {
+	host.RestartWithOneMallocArena()
 	stderr := cli.Stderr(os.Stderr)
 	switch {
 	case len(os.Args) > 1 && os.Args[1] == "help":

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/base/host"
 	"slotbench/internal/testkit"
 )
 
@@ -24,6 +25,7 @@ import (
 // tests can start nodes in their own processes, as loadgen does.
 func TestMain(m *testing.M) {
 	if os.Getenv("NODE_TEST_CHILD") != "" {
+		host.RestartWithOneMallocArena()
 		ctx := context.Background()
 		os.Exit(Main(ctx, os.Args[1:], os.Stdout, os.Stderr))
 	}
