@@ -88,3 +88,21 @@ func TestMigrationTimeNeedsALoad(t *testing.T) {
 		})
 	}
 }
+
+// TestPreparingNodesOnceDoesNotCostTheP99 plants checks that take 20 times as long as a pass.
+func TestPreparingNodesOnceDoesNotCostTheP99(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := fake.NewCluster(3, true)
+		cluster.MoveTook = 100 * time.Microsecond
+		cluster.FirstTook = 200 * time.Millisecond
+		plan, driver := fakePlan(t, cluster)
+		driver.Service = time.Second / 4000
+		plan.Rate = RateProbe
+		plan.Duration = DefaultDuration
+		plan.MigrateForP99 = true
+		plan.PauseProbe = NoPauseProbes
+		if m := mustRun(t, t.Context(), plan).Migrations[0]; m.P99DuringUS == nil {
+			t.Errorf("no p99 from %d requests in %d passes", m.SamplesDuring, m.Legs)
+		}
+	})
+}
