@@ -50,6 +50,9 @@ var openSlotRows = []row{
 		s.start(line).signalWhen(os.Kill, "keys move", s.movedKeyByKey).wait(killed)
 		open := fmt.Sprintf("still open: 1 slot (%d)", tenantSlot())
 		s.says(s.run("loadgen repair"), open)
+		if s.options.Server == peer.Redis7 { // the source gives the slot up first; see open-slots.md
+			s.announced += "REDIRECTS"
+		}
 		s.says(s.run("loadgen repair runs/move"), open)
 	}},
 	{name: "analyze balance beside a second database", rights: toMigrate + ", balance --apply", on: only(cluster), ci: cluster,
