@@ -87,8 +87,9 @@ func (s *Series) judge(g compare.Gate) compare.GateResult {
 // judgeValue applies an absolute gate to each run of the newest batch. Most of the runs
 // that decide it must break it. For a share, a count or a worst case, one is enough.
 func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
-	all := lists.Map(s.records[s.newestBatch().First:], func(rec *results.Record) compare.GateResult {
-		return compare.JudgeRun(append([]compare.Gate{g}, s.errorGates...), rec)[0]
+	batch := s.records[s.newestBatch().First:]
+	all := lists.Map(batch, func(rec *results.Record) compare.GateResult {
+		return compare.JudgeRepetition(append([]compare.Gate{g}, s.errorGates...), rec, batch)[0]
 	})
 	decided := slices.DeleteFunc(slices.Clone(all), func(r compare.GateResult) bool { return r.Outcome == compare.CannotTell })
 	if len(decided) == 0 {
@@ -151,6 +152,7 @@ func (s *Series) judgeChange(g compare.Gate) compare.GateResult {
 	breaking := max(limit, chance+min(limit, 0)) // a gate that demands an improvement is broken by its absence
 	scatter := fmt.Sprintf("single %s scatter up to %s", s.plural(), human.Change(math.Expm1(sign*chance)))
 	reading.Add(gate.NoPass(s.whyWorseRuns(mh, sign, expected.Baseline, limit, chance)))
+	reading.Add(gate.NoPass(assess.Named(g.Metric.Name).WhyNoPass(s.records[s.newestBatch().First:]...)))
 	if worse <= breaking {
 		reading.Add(gate.NoFail(scatter + ", so this may be chance"))
 	}

@@ -36,3 +36,19 @@ func TestAGateJudgesTheSeriesWithItsPart(t *testing.T) {
 		}
 	}
 }
+
+func TestAGateOnAPercentileCountsTheRequestsOfItsBatch(t *testing.T) {
+	const nights, runsPerNight = 12, 3
+	for requests, want := range map[int64]string{99: compare.CannotTell, 100: compare.Held} {
+		runs := nightly(nights*runsPerNight, func(run int, rec *results.Record) {
+			rec.Config.Target = "redis://runner:6379"
+			rec.Started = time.Date(2026, 2, 12+run/runsPerNight, 2, 0, run%runsPerNight, 0, time.UTC)
+			rec.Totals.Response.Count = requests
+		})
+		for _, r := range analyse(t, runs, "p99 < 1s", "p99 < +50%").Gates {
+			if r.Outcome != want {
+				t.Errorf("%d requests a run: got %+v, want %s", requests, r, want)
+			}
+		}
+	}
+}
