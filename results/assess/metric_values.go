@@ -1,8 +1,6 @@
 package assess
 
 import (
-	"slices"
-
 	"slotbench/internal/base/notice"
 	"slotbench/results"
 )
@@ -87,58 +85,4 @@ func memory(r *results.Record) (float64, bool) {
 		bytes += *node.RSSBytes
 	}
 	return float64(bytes), bytes > 0
-}
-
-// memoryPerKey returns the memory that the nodes gained in a run, divided by the
-// keys that they gained. That leaves out the memory of the empty processes.
-func memoryPerKey(r *results.Record) (float64, bool) {
-	if !KnowsGrowth(r) {
-		return wholeMemoryPerKey(r)
-	}
-	var sum results.Growth
-	for _, node := range r.Nodes {
-		if node.Growth == nil {
-			return 0, false
-		}
-		sum.Keys += node.Growth.Keys
-		sum.Bytes += node.Growth.Bytes
-	}
-	if sum.Keys <= 0 || sum.Bytes <= 0 || drownedInBuffers(r, sum.Bytes) {
-		return 0, false
-	}
-	return float64(sum.Bytes) / float64(sum.Keys), true
-}
-
-// drownedInBuffers reports whether over a quarter of the memory that the nodes gained
-// may be the buffers of the run's connections. An attached server counts these in
-// full, and commands may leave few keys for many clients.
-func drownedInBuffers(r *results.Record, gained int64) bool {
-	const connectionBytes = 20 << 10 // the least that Redis and Valkey allocate
-	if _, commands := r.Config.Workload["commands"]; r.Target.Launched && !commands {
-		return false
-	}
-	return 4*int64(r.Config.Connections*len(r.Nodes))*connectionBytes > gained
-}
-
-// KnowsGrowth reports whether a record says what its nodes gained. Older records
-// do not.
-func KnowsGrowth(r *results.Record) bool {
-	return slices.ContainsFunc(r.Nodes, func(n results.Node) bool { return n.Growth != nil })
-}
-
-// wholeMemoryPerKey returns the resident memory divided by the number of keys at
-// the end of the run.
-func wholeMemoryPerKey(r *results.Record) (float64, bool) {
-	bytes, ok := memory(r)
-	var keys int64
-	for _, node := range r.Nodes {
-		if node.Keys < 0 {
-			return 0, false
-		}
-		keys += node.Keys
-	}
-	if !ok || keys == 0 {
-		return 0, false
-	}
-	return bytes / float64(keys), true
 }

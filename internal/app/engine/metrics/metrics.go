@@ -55,6 +55,7 @@ type Measurement struct {
 	AfterErr      error               // set if a node did not answer
 	Standby       []targets.NodeStats // statistics of the replicas before the load
 	Unloaded      []targets.NodeStats // statistics of the nodes before the preload, with the run's locks
+	Preloaded     []targets.NodeStats // and those after it, before the load's clients connected; or nil
 	DriverNodes   []string            // addresses of the nodes, in the order in which the driver numbers them
 }
 

@@ -52,6 +52,9 @@ func (r Run) Nodes(nodes []results.Node, m *Measurement, hasBeenDown func(node i
 		} else {
 			n.Keys = -1
 		}
+		if filled := lists.Find(m.Preloaded, func(s *targets.NodeStats) bool { return s.Addr == n.Addr }); filled != nil {
+			n.PreloadGrowth = growth(m.Unloaded, *filled, r.Target.About.Launched)
+		}
 	}
 	return nodes
 }
