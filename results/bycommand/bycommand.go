@@ -15,9 +15,9 @@ import (
 type System struct {
 	Name string
 	Runs []*results.Record
-	// Pooled takes the requests of all runs together, and otherwise each value is that of a typical run.
-	// It should follow the table that has all commands together.
-	Pooled bool
+	// PoolsRates takes the rates of all runs together, and otherwise each is that of a typical run. It should
+	// follow the table that has all commands together. Latencies are always those of all requests.
+	PoolsRates bool
 	// Figure returns a metric of all commands together. What qualifies it, such as noise or a stall,
 	// reaches every command.
 	Figure func(metric string) assess.Figure
@@ -61,8 +61,8 @@ func (s *System) combine(runs []results.Operation) results.Operation {
 		own := lists.Where(rec.Operations, func(op results.Operation) bool { return op.Name == sum.Name })
 		return lists.SumOf(own, func(op results.Operation) float64 { return op.OpsPerSec })
 	})
-	sum.Response = combine.Latency(response, s.Pooled)
-	sum.Service = combine.Latency(service, s.Pooled)
+	sum.Response = combine.Latency(response)
+	sum.Service = combine.Latency(service)
 	return sum
 }
 
@@ -70,7 +70,7 @@ func (s *System) combine(runs []results.Operation) results.Operation {
 func (s *System) rate(perSec func(*results.Record) float64) float64 {
 	rates := lists.Map(s.Runs, perSec)
 	seconds := lists.Map(s.Runs, func(rec *results.Record) float64 { return rec.Totals.Seconds })
-	if !s.Pooled || lists.Sum(seconds) == 0 {
+	if !s.PoolsRates || lists.Sum(seconds) == 0 {
 		return combine.Typical(rates)
 	}
 	return combine.Mean(rates, seconds)(combine.Once(len(rates)))
@@ -87,8 +87,5 @@ func (r row) isLowerBound(metric string, whole assess.Figure) bool {
 // hasTooFew reports whether the command has too few requests for a percentile.
 func (r row) hasTooFew(metric string) bool {
 	own := &results.Record{Totals: results.Totals{Response: r.Response}}
-	if !r.system.Pooled {
-		own.Totals.Response.Count /= int64(len(r.system.Runs))
-	}
 	return assess.Named(metric).WhyTooFew([]*results.Record{own}, true) != ""
 }

@@ -31,9 +31,9 @@ func TestRunsAreCombined(t *testing.T) {
 	runs := []*results.Record{runOf(t, 600, 100), runOf(t, 300, 200), runOf(t, 100, 5000)}
 	for pooled, want := range map[bool]string{
 		true:  "1000 requests, 333/s, mean 620, p50 100, p99 5000",
-		false: "1000 requests, 245/s, mean 707, p50 707, p99 707",
+		false: "1000 requests, 245/s, mean 620, p50 100, p99 5000",
 	} {
-		r := rowsOf([]System{{Runs: runs, Pooled: pooled}})[0]
+		r := rowsOf([]System{{Runs: runs, PoolsRates: pooled}})[0]
 		got := fmt.Sprintf("%d requests, %.0f/s, mean %.0f, p50 %.0f, p99 %.0f",
 			r.Requests, r.OpsPerSec, r.Response.Mean, r.Response.P50, r.Response.P99)
 		if got != want {
@@ -45,7 +45,7 @@ func TestRunsAreCombined(t *testing.T) {
 func TestUnansweredRequestsGiveLowerBounds(t *testing.T) {
 	unanswered := runOf(t, 100, 5000)
 	unanswered.Operations[0].Response.LowerBounds = 5000
-	s := System{Runs: []*results.Record{runOf(t, 900, 100), unanswered}, Pooled: true}
+	s := System{Runs: []*results.Record{runOf(t, 900, 100), unanswered}, PoolsRates: true}
 	s.Figure = func(string) assess.Figure { return assess.Figure{} }
 	const want = "response_us.mean:at_least response_us.p99:at_least response_us.p999:at_least"
 	if got := rowsOf([]System{s})[0].bounds(); got != want {
@@ -65,9 +65,9 @@ func TestIterationsAreCombinedLikeCommands(t *testing.T) {
 	}
 	for pooled, want := range map[bool]string{
 		true:  "1000 completed, 333/s, p99 5000, max 5000",
-		false: "1000 completed, 245/s, p99 707, max 5000",
+		false: "1000 completed, 245/s, p99 5000, max 5000",
 	} {
-		s := System{Runs: runs, Pooled: pooled}
+		s := System{Runs: runs, PoolsRates: pooled}
 		it := s.combineIterations(logins)
 		got := fmt.Sprintf("%d completed, %.0f/s, p99 %.0f, max %.0f", it.Completed, it.PerSec, it.Duration.P99, it.Duration.Max)
 		if got != want {
@@ -87,7 +87,7 @@ func TestTheOnlyCommandEqualsTheWhole(t *testing.T) {
 		rec.Totals.ResponseHDR = op.ResponseHDR
 		rec.Totals.Iterations = &results.Iterations{All: results.Iteration{Duration: op.Response, DurationHDR: op.ResponseHDR}}
 	}
-	command := rowsOf([]System{{Runs: runs, Pooled: true}})[0]
+	command := rowsOf([]System{{Runs: runs, PoolsRates: true}})[0]
 	for _, name := range append([]string{"iteration.mean", "iteration.p99.9"}, assess.Quantiles...) {
 		m, err := compare.MetricNamed(name)
 		if err != nil {

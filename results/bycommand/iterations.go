@@ -55,7 +55,7 @@ func (s *System) combineIterations(runs []results.Iteration) results.Iteration {
 		sum.Failed += it.Failed
 		durations = append(durations, combine.Times{Latency: it.Duration, Histogram: it.DurationHDR})
 	}
-	sum.Duration = combine.Latency(durations, s.Pooled)
+	sum.Duration = combine.Latency(durations)
 	sum.PerSec = s.rate(func(rec *results.Record) float64 {
 		own := lists.Where(iterationsOf(rec), func(it results.Iteration) bool { return it.Name == sum.Name })
 		return lists.SumOf(own, func(it results.Iteration) float64 { return it.PerSec })

@@ -94,8 +94,8 @@ func (r row) latencyText(metric string, notes Footnotes) string {
 func legendOf(systems []System) string {
 	text := "Each row covers the whole run"
 	if repeated := lists.Find(systems, func(s *System) bool { return len(s.Runs) > 1 }); repeated != nil {
-		text = "Each row has the typical values of the runs"
-		if repeated.Pooled {
+		text = "Rates are typical, latencies of all runs"
+		if repeated.PoolsRates {
 			text = "Each row covers all runs together"
 		}
 	}

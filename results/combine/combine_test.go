@@ -30,7 +30,7 @@ func timesOf(t *testing.T, from, to int64) Times {
 func TestPooledRunsEqualOneLongRun(t *testing.T) {
 	for _, requests := range []int64{3, 10, 50, 149, 150, 499, 500, 501, 700, 1500, 2500} {
 		want := timesOf(t, 0, requests).Latency
-		got := Latency([]Times{timesOf(t, requests/3, requests), {}, timesOf(t, 0, requests/3)}, true)
+		got := Latency([]Times{timesOf(t, requests/3, requests), {}, timesOf(t, 0, requests/3)})
 		if math.Abs(got.Mean/want.Mean-1) < 1e-12 {
 			got.Mean = want.Mean
 		}
@@ -40,9 +40,9 @@ func TestPooledRunsEqualOneLongRun(t *testing.T) {
 	}
 }
 
-func TestNoPoolWithoutAllHistograms(t *testing.T) {
+func TestRunsWithoutHistogramsGiveATypicalLatency(t *testing.T) {
 	run := timesOf(t, 0, 10)
-	if got := Latency([]Times{run, {Latency: run.Latency}}, true); got != (results.Latency{}) {
+	if got := Latency([]Times{run, {Latency: run.Latency}}); math.Abs(got.P99/run.P99-1) > 1e-9 || got.Count != 2*run.Count {
 		t.Errorf("got %+v", got)
 	}
 }

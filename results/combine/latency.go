@@ -13,22 +13,19 @@ func MeanLatency(runs []Times) Pool {
 	return Mean(means, lists.Map(runs, func(t Times) float64 { return float64(t.Count) }))
 }
 
-// Latency returns the latency of all requests together if pooled is true, and otherwise that of a typical run.
-// The count and the extremes are always those of all runs. A pooled latency is empty if a histogram is missing.
-func Latency(runs []Times, pooled bool) (all results.Latency) {
+// Latency returns the latency of all requests together. If a run lacks its histogram, as older ones may,
+// the mean and the percentiles are those of a typical run.
+func Latency(runs []Times) (all results.Latency) {
 	runs = lists.Where(runs, func(t Times) bool { return t.Count > 0 })
 	switch {
 	case len(runs) == 0:
 		return results.Latency{}
 	case len(runs) == 1:
 		return runs[0].Latency
-	case pooled:
-		h, err := NewHistograms(runs)
-		if err != nil {
-			return results.Latency{}
-		}
+	}
+	if h, err := NewHistograms(runs); err == nil {
 		all = ofAllRequests(runs, h)
-	default:
+	} else {
 		all = ofTypicalRun(runs)
 	}
 	all.Min = runs[0].Min

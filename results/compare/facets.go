@@ -14,16 +14,7 @@ import (
 // differences. load holds what decides the work that the target had to do. others
 // describes the target, the load generator and its machine.
 func Properties(rec *results.Record) (load, others map[string]string) {
-	load = map[string]string{}
-	others = map[string]string{}
-	for _, f := range facets.Of(rec) {
-		if f.Kind == facets.Load {
-			load[f.Path] = f.Value
-		} else {
-			others[f.Path] = f.Value
-		}
-	}
-	return load, others
+	return facets.Properties(rec)
 }
 
 // facetValues holds, for each side, the distinct values of a property in sorted

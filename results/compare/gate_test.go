@@ -92,7 +92,7 @@ func TestGatesOfOneRun(t *testing.T) {
 	// late, but not in the one called slow.
 	late, slow := *whole, *whole
 	late.Pacing = &results.Pacing{Error: results.Latency{Count: 1, P50: 10, P99: 8200}}
-	late.Totals.Response, late.Totals.Service = results.Latency{Count: 1, P50: 900, P99: 8900}, results.Latency{Count: 1, P50: 800, P99: 1500}
+	late.Totals.Response, late.Totals.Service = results.Latency{Count: 1000, P50: 900, P99: 8900}, results.Latency{Count: 1000, P50: 800, P99: 1500}
 	slow.Pacing, slow.Totals = late.Pacing, late.Totals
 	slow.Totals.Service.P99 = 8800
 	noisy := *whole

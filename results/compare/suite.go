@@ -125,7 +125,7 @@ func (c *Comparison) judgeInTest(g Gate, side, base *Summary) GateResult {
 	case base == nil && g.Relative:
 		return g.plain().Judge(gate.Missing("the baseline has no whole run of this test"))
 	}
-	r := side.judge(g, base, c.seed)
+	r := c.judge(g, side, base)
 	if g.Relative && r.Reason == gate.InDoubt && min(side.Runs, base.Runs) < MinRuns {
 		r.Why += "; measure each test with --runs 10"
 	}

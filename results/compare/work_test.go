@@ -25,6 +25,19 @@ func TestWhichRunsFoundLess(t *testing.T) {
 	counted := func(hits, misses int64) change {
 		return func(r *results.Record) { r.Counters = &results.Counters{Hits: &hits, Misses: &misses} }
 	}
+	expiring := func(setsTTL *bool, expired *int64) change {
+		return func(r *results.Record) {
+			r.MaySetTTL = setsTTL
+			r.Counters = &results.Counters{Expired: expired}
+		}
+	}
+	reading := func(hits, misses int64) change {
+		return func(r *results.Record) {
+			r.Totals.Hits = hits
+			r.Totals.Misses = misses
+		}
+	}
+	some, none := new(int64(40)), new(int64(0))
 	sending := func(command string, requests, misses, bytes int64) change {
 		return func(r *results.Record) {
 			r.Totals.Succeeded = requests
@@ -45,11 +58,20 @@ func TestWhichRunsFoundLess(t *testing.T) {
 		"empty":                      {own: []change{finding(0)}, other: []change{finding(1)}, less: true},
 		"a third":                    {own: []change{finding(0.33)}, other: []change{finding(1)}, less: true},
 		"more":                       {own: []change{finding(1)}, other: []change{finding(0)}},
-		"most":                       {own: []change{finding(0.6)}, other: []change{finding(1)}},
-		"few on both":                {own: []change{finding(0.01)}, other: []change{finding(0.2)}},
+		"most":                       {own: []change{finding(0.6)}, other: []change{finding(1)}, less: true},
+		"nearly all":                 {own: []change{reading(96_000, 4000)}, other: []change{reading(100_000, 0)}},
+		"by chance":                  {own: []change{reading(45, 55)}, other: []change{reading(55, 45)}},
+		"few on both":                {own: []change{finding(0.01)}, other: []change{finding(0.05)}},
 		"short lists":                {own: []change{finding(1), replying(50)}, other: []change{finding(1), replying(5000)}, less: true},
-		"by the servers' counters":   {own: []change{counted(0, 2000)}, other: []change{counted(2000, 0)}, less: true},
-		"servers that count unalike": {own: []change{counted(0, 1000)}, other: []change{counted(2000, 1000)}},
+		"an application's misses":    {own: []change{counted(0, 2000)}, other: []change{counted(2000, 0)}},
+		"an empty union":             {own: []change{sending("ZUNIONSTORE", 1000, 0, 4)}, other: []change{sending("ZUNIONSTORE", 1000, 0, 6)}, less: true},
+		"unions of 99 and 100":       {own: []change{sending("ZUNIONSTORE", 1000, 0, 5)}, other: []change{sending("ZUNIONSTORE", 1000, 0, 6)}},
+		"a script without data":      {own: []change{sending("EVALSHA", 1000, 0, 4)}, other: []change{sending("EVALSHA", 1000, 0, 900)}, less: true},
+		"keys that expire":           {own: []change{finding(0.2), expiring(new(true), some)}, other: []change{finding(1)}},
+		"expiry without counters":    {own: []change{finding(0.2), expiring(new(true), nil)}, other: []change{finding(1)}},
+		"expiry in an older record":  {own: []change{finding(0.2), expiring(nil, some)}, other: []change{finding(1)}},
+		"a long TTL":                 {own: []change{finding(0.2), expiring(new(true), none)}, other: []change{finding(1)}, less: true},
+		"an application's expiry":    {own: []change{finding(0.2), expiring(new(false), some)}, other: []change{finding(1)}, less: true},
 		"an empty queue":             {own: []change{sending("LPOP", 9000, 8990, 6)}, other: []change{sending("LPOP", 1000, 0, 9)}, less: true},
 		"empty arrays":               {own: []change{sending("ZPOPMIN", 1000, 0, 4)}, other: []change{sending("ZPOPMIN", 1000, 0, 30)}, less: true},
 		"locks that are taken":       {own: []change{sending("SET", 1000, 900, 5)}, other: []change{sending("SET", 1000, 0, 5)}},
@@ -75,8 +97,13 @@ func TestWhichRunsFoundLess(t *testing.T) {
 			other: []change{finding(1)},
 		},
 		"a restart": {
-			own:   []change{finding(0), func(r *results.Record) { r.Events = []results.Event{{Kind: "restart"}} }},
+			own:   []change{finding(0), func(r *results.Record) { r.Events = []results.Event{{Kind: "restart", Outage: &results.Outage{}}} }},
 			other: []change{finding(1)},
+		},
+		"a harmless event": {
+			own:   []change{finding(0), func(r *results.Record) { r.Events = []results.Event{{Kind: "exec"}} }},
+			other: []change{finding(1)},
+			less:  true,
 		},
 		"another load": {
 			own:   []change{finding(0), func(r *results.Record) { r.Config.Workload = map[string]any{"keys": 7} }},
@@ -106,6 +133,25 @@ func TestASideWithoutTheDataCannotWin(t *testing.T) {
 		}
 		if warnings := got.Notices.Of(dataDiffers); len(warnings) != 1 || warnings[0].Subject != c.fill || !strings.Contains(warnings[0].Text, "fill") {
 			t.Errorf("%s: got the warnings %+v", name, warnings)
+		}
+	}
+}
+
+// The candidate has 60 % of the keys, which may make it look 1.67 times better.
+func TestMissingDataWidenTheChange(t *testing.T) {
+	for _, c := range []struct {
+		slower               float64
+		gate, outcome, gated string
+	}{
+		{0.64, "p99 < -10%", NoClaim, CannotTell},
+		{0.64, "p99 < +50%", NoClaim, Held},
+		{1, "p99 < +20%", NoneShown, CannotTell},
+		{0.2, "p99 < -50%", Better, Held},
+	} {
+		got := comparison(t, exact("A", 1, finding(1)), exact("B", c.slower, finding(0.6)))
+		outcome := got.Against[0].Primary().Outcome
+		if gated := got.Judge(gatesOf(t, c.gate))[0]; outcome != c.outcome || gated.Outcome != c.gated {
+			t.Errorf("%+v: got %s and %+v", c, outcome, gated)
 		}
 	}
 }
@@ -156,5 +202,18 @@ func TestASideThatReadsLargerValuesOfAnotherIsNamed(t *testing.T) {
 		if c := comparison(t, reading("A", "32", replyBytes), reading("B", "4000", 4000)); c.Notices.Has(dataDiffers) != want {
 			t.Errorf("replies of %d B: got the warnings %q", replyBytes, c.Warnings)
 		}
+	}
+}
+
+func TestAppendedValuesAreNoSignOfSharedKeys(t *testing.T) {
+	appending := func(name, valueSize string) Side {
+		return changed(side(name, 1, 1), 1, finding(1), func(r *results.Record) {
+			r.Config.Target = "redis://one"
+			r.Config.Workload = map[string]any{"value_size": valueSize}
+			r.Operations = []results.Operation{{Name: "APPEND", Requests: 1000}, {Name: "GET", Requests: 1000, BytesIn: 4e6}}
+		})
+	}
+	if c := comparison(t, appending("A", "100"), appending("B", "1000")); c.Notices.Has(dataDiffers) {
+		t.Errorf("got the warnings %q", c.Warnings)
 	}
 }

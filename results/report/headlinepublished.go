@@ -92,24 +92,26 @@ func (h *headline) publishedLatency(metric string) row {
 		r.title = metric + " of the whole run"
 	}
 	for i, c := range h.columns {
-		if len(r.cells[i].marks) == 0 && assess.Named(metric).WhyTooFew(c.records, c.isPooled()) != "" {
+		if len(r.cells[i].marks) == 0 && assess.Named(metric).WhyTooFew(c.records, true) != "" {
 			h.qualify(&r.cells[i], tables.FewSamples, tables.FewSamplesNote)
 		}
 	}
 	return r
 }
 
-// publishedCost returns a row without changes, since the size of a process makes no system the better one.
+// publishedCost returns a row with only the changes that make a system better or worse. The size of a process rarely does.
 func (h *headline) publishedCost(metric string) row {
 	r := h.figures(metric).as(publishedRow)
 	for i := range r.cells {
-		r.cells[i].change = nil
+		if !differs(r.cells[i].change) {
+			r.cells[i].change = nil
+		}
 	}
 	return r
 }
 
-// isPooled reports whether the figures of a system are taken from the requests of all its runs together.
-func (c *column) isPooled() bool {
+// poolsRates reports whether the rates of a system are those of all its runs together, as its latencies always are.
+func (c *column) poolsRates() bool {
 	return c.side != nil && c.side.InTurns() && c.side.Runs >= compare.MinRuns
 }
 
@@ -125,7 +127,7 @@ func (h *headline) operationsCSV(w io.Writer) error {
 
 func (h *headline) systems(name func(heads.Head) string) []bycommand.System {
 	return lists.Map(h.columns, func(c *column) bycommand.System {
-		return bycommand.System{Name: name(c.head), Runs: c.records, Pooled: c.isPooled(), Figure: c.figure}
+		return bycommand.System{Name: name(c.head), Runs: c.records, PoolsRates: c.poolsRates(), Figure: c.figure}
 	})
 }
 

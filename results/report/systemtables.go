@@ -32,7 +32,7 @@ func typicalRuns(c *compare.Comparison) (all []typicalRun) {
 		}
 		at := 0
 		if f := side.Figure(c.Primary); f != nil && len(f.Values) == len(records) {
-			nearer := func(a, b float64) int { return cmp.Compare(math.Abs(a-f.Center), math.Abs(b-f.Center)) }
+			nearer := func(a, b float64) int { return cmp.Compare(math.Abs(a-f.OfTypicalRun()), math.Abs(b-f.OfTypicalRun())) }
 			at = slices.Index(f.Values, slices.MinFunc(f.Values, nearer))
 		}
 		title := side.Name

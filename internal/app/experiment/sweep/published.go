@@ -102,7 +102,7 @@ func (r *Result) supplement(sheet tables.Sheet) {
 // systems returns the points for the rows by command.
 func (r *Result) systems(name func(Point) string) []bycommand.System {
 	return lists.Map(r.points(), func(p Point) bycommand.System {
-		return bycommand.System{Name: name(p), Runs: p.runs, Pooled: true, Figure: p.figure, Fields: r.settingFields(&p)}
+		return bycommand.System{Name: name(p), Runs: p.runs, PoolsRates: true, Figure: p.figure, Fields: r.settingFields(&p)}
 	})
 }
 
