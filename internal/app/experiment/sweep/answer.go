@@ -8,7 +8,6 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
-	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
@@ -46,7 +45,7 @@ func (r *Result) lacksMetric() bool {
 }
 
 func (p *Point) hasInterval() bool {
-	return p.primary != nil && p.primary.Interval() != nil && p.tooFew == ""
+	return p.primary != nil && p.primary.Interval() != nil
 }
 
 // speaks reports whether something can be concluded about the server from a point.
@@ -76,14 +75,6 @@ type stretch struct {
 
 func (s stretch) ratio(from, to int) *Estimate {
 	return s.points[to].over(s.points[from], len(s.points)*(len(s.points)-1)/2)
-}
-
-// sign returns 1 or -1 if a ratio is shown to be above or below 1 by enough to matter, and otherwise 0.
-func (e *Estimate) sign() int {
-	if e == nil || e.Interval == nil || e.Interval.Holds(1) || max(e.Value, 1/e.Value) < compare.LeastDifference {
-		return 0
-	}
-	return cmp.Compare(e.Value, 1)
 }
 
 // leg is a part of a curve in which the metric moves one way.
@@ -125,7 +116,8 @@ func (s stretch) room(from int) compare.Interval {
 // only by the points that nothing else limited, and names the others.
 func (r *Result) describe(c *Curve) string {
 	setting := r.Varied[0]
-	server, whole := stretch{c.where((*Point).speaks), setting}, stretch{c.where((*Point).isSound), setting}
+	server := stretch{c.where((*Point).speaks), setting}
+	whole := stretch{lists.Map(c.where((*Point).isSound), (*Point).ofWholeSetup), setting}
 	switch {
 	case len(whole.points) < 2:
 		return fmt.Sprintf("the runs cannot tell how %s depends on %s.%s", r.metric.Title, setting.Name, r.limits(c))
@@ -142,9 +134,36 @@ func (r *Result) describe(c *Curve) string {
 
 // describe says how a metric moves along two points or more.
 func (s stretch) describe(metric string) string {
-	if s.setting.numbers() == nil {
-		return s.ranking(metric)
+	withheld := s.withheld()
+	switch {
+	case withheld != "" && !s.showsDifference(): // "no change was shown" would sound like an answer
+		return fmt.Sprintf("no conclusion about %s %s", metric, withheld)
+	case withheld != "":
+		withheld = "; no conclusion " + withheld
 	}
+	if s.setting.numbers() == nil {
+		return s.ranking(metric) + withheld
+	}
+	return s.slopes(metric) + withheld
+}
+
+// withheld names the first two points whose ratio allows no conclusion, and says why; or returns "".
+func (s stretch) withheld() string {
+	for to := range s.points {
+		for from := range to {
+			if ratio := s.ratio(from, to); ratio.isWithheld() {
+				return fmt.Sprintf("between %s and %s (%s)", s.setting.at(s.points[from].Value), s.points[to].Value, ratio.why)
+			}
+		}
+	}
+	return ""
+}
+
+// showsDifference reports whether any two points are shown to differ.
+func (s stretch) showsDifference() bool { return s.nextLeg(0).sign != 0 }
+
+// slopes describes a setting whose values are numbers.
+func (s stretch) slopes(metric string) string {
 	var parts []string
 	var last leg
 	for l := s.nextLeg(0); l.sign != 0; l = s.nextLeg(l.to) {
@@ -197,35 +216,25 @@ func (r *Result) limits(c *Curve) (text string) {
 	if points := c.where(func(p *Point) bool { return p.lacking != nil }); len(points) > 0 {
 		text += fmt.Sprintf(" At %s, %v.", r.Varied[0].at(valuesText(points)), points[0].lacking)
 	}
-	for _, p := range c.where(func(p *Point) bool { return p.tooFew != "" }) {
-		text += fmt.Sprintf(" At %s, %s.", r.Varied[0].at(p.Value), p.tooFew)
-	}
 	return text
 }
 
-// isFair reports whether a point can be held against one of another curve.
-// Disturbances are no obstacle in turns, where they hit all points alike.
-func (r *Result) isFair(p *Point) bool {
-	return p.speaks() || p.isSound() && p.doubt == compare.ByNoise && r.TurnMillis > 0 && p.Verdict != results.ClientBound && !p.fewCores
-}
-
-// against holds a curve against its base, where that is fair to both. It returns ""
-// if there is no such place.
+// against holds a curve against its base, where the runs allow a conclusion. It also says why
+// they allow none, unless the curves' own sentences name what limited those points.
 func (r *Result) against(c *Curve) string {
-	var places []int
-	for i := range c.Points {
-		if c.base != nil && r.isFair(&c.Points[i]) && r.isFair(&c.base.Points[i]) {
-			places = append(places, i)
-		}
-	}
 	bySign := map[int][]string{}
-	for _, i := range places {
-		ratio := c.Points[i].over(&c.base.Points[i], len(places))
-		text := c.Points[i].Value
-		if ratio.sign() != 0 {
-			text += " (" + ratioText(ratio) + ")"
+	var withheld []*Point
+	for i := range c.Points {
+		switch p := &c.Points[i]; {
+		case p.change == nil || p.change.Interval == nil:
+		case p.change.sign() != 0:
+			bySign[p.change.sign()] = append(bySign[p.change.sign()], p.Value+" ("+ratioText(p.change)+")")
+		case !p.speaks() || !c.base.Points[i].speaks():
+		case p.change.isWithheld():
+			withheld = append(withheld, p)
+		default:
+			bySign[0] = append(bySign[0], p.Value)
 		}
-		bySign[ratio.sign()] = append(bySign[ratio.sign()], text)
 	}
 	var parts []string
 	for _, sign := range []int{1, -1, 0} {
@@ -233,6 +242,9 @@ func (r *Result) against(c *Curve) string {
 		if values := bySign[sign]; len(values) > 0 {
 			parts = append(parts, words+" at "+r.Varied[0].at(human.Enumerate(values, "and")))
 		}
+	}
+	if len(withheld) > 0 {
+		parts = append(parts, fmt.Sprintf("no conclusion at %s (%s)", r.Varied[0].at(valuesText(withheld)), withheld[0].Why))
 	}
 	if len(parts) == 0 {
 		return ""

@@ -283,10 +283,7 @@ func (e Estimate) spread() string {
 
 // factor formats a ratio, and marks it unless it is shown to differ from 1.
 func (e *Estimate) factor() string {
-	if e != nil && e.sign() == 0 {
-		return "~" + factorText(e.Value) + "×"
-	}
-	return e.text(func(ratio float64) string { return factorText(ratio) + "×" })
+	return e.text(func(ratio float64) string { return e.mark() + factorText(ratio) + "×" })
 }
 
 // method says how the points of a round are measured.

@@ -14,7 +14,6 @@ const (
 	ByCores   = "cores"   // the servers have more threads than this machine has CPUs for them
 	ByFailure = "failure" // a run of the point failed, so it was left out
 	ByHistory = "history" // an existing server keeps the memory of earlier points
-	ByDropped = "dropped" // a replay dropped requests that it sent at other points
 )
 
 // limitText has the words for a limit: a sentence with room for the points, and a note below a table.
@@ -23,7 +22,6 @@ type limitText struct{ limit, text, note string }
 var limitTexts = []limitText{
 	{ByFailure, "There is no result for %s, where a run failed", "a run failed"},
 	{assess.ByErrors, "Requests failed or were disputed at %s", "requests failed or were disputed"},
-	{ByDropped, "Recorded requests were dropped at %s", "recorded requests were dropped, so the load was lighter"},
 	{assess.ByTurns, "The time slices were too short for %s", "the time slices were too short: leave out --turns"},
 	{assess.ByShared, "The CPUs were shared at %s, so nothing follows from there", "shared: too few CPUs for the servers and loadgen, so nothing follows"},
 	{assess.ByThreads, "The server had not started its I/O threads at %s", "the server's I/O threads did not work, or not from the start"},
@@ -59,17 +57,5 @@ func (p *Point) setLimit(m *compare.Metric, runs assess.Runs, launched bool) {
 	byConnections := func(a *assess.Assessment) bool { return a.LimitedBy() == results.LimitedByConnections }
 	if p.doubt == "" && m.Name == throughput && often(byConnections) {
 		p.LimitedBy = assess.ByConnections
-	}
-}
-
-// markSpared marks the points that got less of a recording than one of the runs.
-func (r *Result) markSpared(runs []*results.Record) {
-	for _, c := range r.Curves {
-		for _, p := range c.where(func(p *Point) bool { return p.sample != nil && p.doubt != assess.ByErrors }) {
-			if slices.ContainsFunc(runs, func(rival *results.Record) bool { return assess.Spared(p.sample, rival) != nil }) {
-				p.LimitedBy = ByDropped
-				p.doubt = ByDropped
-			}
-		}
 	}
 }

@@ -50,7 +50,7 @@ func TestSaysIfTheSkewIsAveragedOverSeeds(t *testing.T) {
 }
 
 func TestNoAnswerFromTooFewRequests(t *testing.T) {
-	for requests, want := range map[int64]string{180: "At x 2, 900 requests in all are too few", 199: "no change"} {
+	for requests, want := range map[int64]string{180: "between x 1 and 2 (900 requests in all are too few", 199: "no change"} {
 		j := &journal{Systems: []string{"a"}, Varied: []Setting{{"x", []string{"1", "2"}}}, Metric: outsideP99, Rounds: 5, Runs: []int{5, 5}}
 		run := &results.Record{Totals: results.Totals{Requests: requests}, Outside: &results.Latency{Count: requests, P99: 100}}
 		r, err := analyse(j, func(string) (*results.Record, error) { return run, nil })

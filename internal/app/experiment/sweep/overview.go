@@ -56,6 +56,9 @@ func (r *Result) legend(l *layout) (notes []string) {
 		if r.Rounds < compare.MinRuns {
 			chance = fmt.Sprintf("; ~: untested, which needs --runs %d", compare.MinRuns)
 		}
+		if r.has(func(p Point) bool { return p.change.isWithheld() || p.overFirst.isWithheld() }) {
+			chance += "; ?: no conclusion"
+		}
 		notes = append(notes, strings.Join(compared, "; ")+chance)
 	}
 	if r.scales() && r.has(func(p Point) bool { return p.Efficiency != nil }) {

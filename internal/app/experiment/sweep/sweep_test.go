@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/compare"
 )
 
 // planted describes simulated runs with known throughputs.
@@ -170,8 +171,37 @@ func TestNoAnswerFromAPointThatDroppedRequests(t *testing.T) {
 			{Command: "WAIT", Treatment: results.Dropped}, {Command: "BRPOP", Treatment: results.Dropped},
 		}[:1+point]}
 	}}.analyse(t, 1)
-	if points := r.Curves[0].Points; !points[0].speaks() || points[1].isSound() || points[1].LimitedBy != ByDropped {
-		t.Errorf("want only the second of %+v left out", points)
+	if answer := r.Answer[0]; !strings.Contains(answer, "no conclusion about throughput") || !strings.Contains(answer, "BRPOP for a at nodes 3") {
+		t.Errorf("got %q", answer)
+	}
+}
+
+// In each case, b is 2 % faster than a, and chance does not explain that.
+func TestClaimsFollowTheRulesOfAComparison(t *testing.T) {
+	const firstOfB = 2
+	for name, c := range map[string]struct {
+		change        func(point int, r *results.Record)
+		outcome, cell string
+	}{
+		"local servers":    {nil, compare.Better, "+2.0 %"},
+		"existing servers": {func(_ int, r *results.Record) { r.Target.Launched = false }, compare.Negligible, "~+2.0 %"},
+		"b lacks the data": {func(point int, r *results.Record) {
+			r.Totals.Succeeded = 1000
+			r.Totals.Hits = 1000
+			if point >= firstOfB {
+				r.Totals.Hits = 600
+				r.Totals.Misses = 400
+			}
+		}, compare.NoClaim, "?+2.0 %"},
+	} {
+		r := planted{"pipeline=1,4", [][]float64{{100, 400}, {102, 408}}, 1e-5, 8, c.change}.analyse(t, 1)
+		b := &r.Curves[1]
+		if got := r.changeCell(b, 0); got != c.cell || b.Points[0].Outcome != c.outcome {
+			t.Errorf("%s: got %q and %q", name, got, b.Points[0].Outcome)
+		}
+		if says := strings.Contains(r.against(b), "is higher"); says != (c.outcome == compare.Better) {
+			t.Errorf("%s: got %q", name, r.against(b))
+		}
 	}
 }
 
