@@ -118,7 +118,7 @@ func TestVersusInterrupted(t *testing.T) {
 func TestGateOfOneRun(t *testing.T) {
 	t.Parallel()
 	for gate, want := range map[string]int{"p99 < 100s": exitOK, "throughput > 1M": exitGate} {
-		p := simulate(t, plain, quickLine, "--rate", "0", "-n", "150", "--gate", gate)
+		p := simulate(t, plain, quickLine, "--rate", "0", "-n", "300", "--gate", gate)
 		if code := p.exit; code != want || !strings.Contains(p.stderr.String(), gate) {
 			t.Errorf("%s: exit %d, want %d:\n%s", gate, code, want, p.stderr.String())
 		}
