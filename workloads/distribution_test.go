@@ -188,7 +188,7 @@ func TestPopularityShares(t *testing.T) {
 		"zipf":       {Popularity{Kind: Zipf, Exponent: &exponent}, zipfShares(exponent)},
 		"in order":   {Popularity{Kind: Zipf, Exponent: &exponent, InOrder: true}, zipfShares(exponent)},
 		"hotspot":    {Popularity{Kind: Hotspot}, hot},
-		"all hot":    {Popularity{Kind: Hotspot, Data: 1}, even},
+		"all hot":    {Popularity{Kind: Hotspot, Data: new(1.0)}, even},
 		"latest":     {Popularity{Kind: Latest}, back},
 		"sequential": {Popularity{Kind: Sequential}, even},
 	} {

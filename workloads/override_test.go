@@ -13,7 +13,7 @@ func TestParsePopularity(t *testing.T) {
 		"0":                              {Kind: Zipf, Exponent: new(0.0)},
 		"zipf:1.2":                       {Kind: Zipf, Exponent: new(1.2)},
 		"zipf:exponent=2,in_order=true":  {Kind: Zipf, Exponent: new(2.0), InOrder: true},
-		"hotspot:data=0.01,requests=0.9": {Kind: Hotspot, Data: 0.01, Requests: 0.9},
+		"hotspot:data=0.01,requests=0.9": {Kind: Hotspot, Data: new(0.01), Requests: new(0.9)},
 		"key-range:key_ranges=3,terms=[1,-2,3,4]": {Kind: KeyRange, Ranges: 3, Terms: []float64{1, -2, 3, 4}},
 	} {
 		if got, err := parsePopularity(text); err != nil || !reflect.DeepEqual(got, want) {

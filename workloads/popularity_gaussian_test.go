@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"testing"
@@ -16,11 +15,11 @@ import (
 func TestGaussianProbabilities(t *testing.T) {
 	const keys = 1000
 	for _, p := range []Popularity{
-		{Kind: Gaussian}, {Kind: Gaussian, Mean: new(0.0), Deviation: 0.01}, {Kind: Gaussian, Mean: new(1.0), Deviation: 1}, {Kind: Gaussian, Mean: new(0.3007), Deviation: 0.3},
+		{Kind: Gaussian}, {Kind: Gaussian, Mean: new(0.0), Deviation: new(0.01)}, {Kind: Gaussian, Mean: new(1.0), Deviation: new(1.0)}, {Kind: Gaussian, Mean: new(0.3007), Deviation: new(0.3)},
 	} {
 		c := newPopularity(p, keys, 1, 0)
 		g := c.distribution.(*gaussian)
-		normal := distuv.Normal{Mu: lists.ValueOr(p.Mean, 0.5) * keys, Sigma: cmp.Or(p.Deviation, 1.0/6) * keys}
+		normal := distuv.Normal{Mu: lists.ValueOr(p.Mean, 0.5) * keys, Sigma: lists.ValueOr(p.Deviation, 1.0/6) * keys}
 		all := normal.CDF(keys) - normal.CDF(0)
 		probabilities := c.probabilities()
 		for n, probability := range probabilities {

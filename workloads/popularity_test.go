@@ -130,10 +130,12 @@ func TestOnlyFixedRanksAreCompared(t *testing.T) {
 
 func TestPopularityIsValidatedByItsRow(t *testing.T) {
 	for want, p := range map[string]Popularity{
-		"data: is NaN; want the share of the keys":                            {Kind: Hotspot, Data: math.NaN()},
-		"percentile: is 100; want above 0 and below 100":                      {Kind: Exponential, Percentile: 100},
+		"data: is NaN; want the share of the keys":                            {Kind: Hotspot, Data: new(math.NaN())},
+		"percentile: is 100; want above 0 and below 100":                      {Kind: Exponential, Percentile: new(100.0)},
 		"exponent: has no meaning for kind uniform, only for zipf and latest": {Exponent: new(0.0)},
 		"in_order: has no meaning for kind gaussian":                          {Kind: Gaussian, InOrder: true},
+		"requests: is 0; want the share of the requests":                      {Kind: Hotspot, Requests: new(0.0)},
+		"stddev: is 0; want the standard deviation":                           {Kind: Gaussian, Deviation: new(0.0)},
 		"terms: has 0 numbers":                                                {Kind: KeyRange, Ranges: 3},
 	} {
 		if err := faultsOfPopularity(p); err == nil || !strings.Contains(err.Error(), want) {

@@ -25,17 +25,17 @@ const (
 	ScrambledZipf = popularity.ScrambledZipf
 )
 
-// Popularity is a distribution of requests over keys.
+// Popularity is a distribution of requests over keys. A parameter that is nil has its default.
 type Popularity struct {
 	Kind     string   `yaml:"kind,omitempty" json:"kind,omitempty"`         // default: uniform
 	Exponent *float64 `yaml:"exponent,omitempty" json:"exponent,omitempty"` // for zipf and latest; default 0.99
 	InOrder  bool     `yaml:"in_order,omitempty" json:"in_order,omitempty"` // the first keys are the most popular, instead of random ones
-	Data     float64  `yaml:"data,omitempty" json:"data,omitempty"`         // for hotspot: share of the keys that are popular; default 0.2
-	Requests float64  `yaml:"requests,omitempty" json:"requests,omitempty"` // for hotspot: share of the requests for popular keys; default 0.8
+	Data     *float64 `yaml:"data,omitempty" json:"data,omitempty"`         // for hotspot: share of the keys that are popular; default 0.2
+	Requests *float64 `yaml:"requests,omitempty" json:"requests,omitempty"` // for hotspot: share of the requests for popular keys; default 0.8
 	// Exponential: the first Fraction of the keys, by rank, gets Percentile
 	// percent of the requests.
-	Percentile float64 `yaml:"percentile,omitempty" json:"percentile,omitempty"` // default 95
-	Fraction   float64 `yaml:"fraction,omitempty" json:"fraction,omitempty"`     // default 0.857
+	Percentile *float64 `yaml:"percentile,omitempty" json:"percentile,omitempty"` // default 95
+	Fraction   *float64 `yaml:"fraction,omitempty" json:"fraction,omitempty"`     // default 0.857
 	// Key-range: the i-th of Ranges ranges, from 1, gets requests in proportion
 	// to a·exp(b·i) + c·exp(d·i), where Terms is [a, b, c, d].
 	Ranges int64     `yaml:"key_ranges,omitempty" json:"key_ranges,omitempty"`
@@ -43,7 +43,7 @@ type Popularity struct {
 	// Gaussian: the normal distribution over the keys' numbers. Mean and
 	// Deviation are shares of the number of keys.
 	Mean      *float64 `yaml:"mean,omitempty" json:"mean,omitempty"`     // default 0.5
-	Deviation float64  `yaml:"stddev,omitempty" json:"stddev,omitempty"` // default 1/6
+	Deviation *float64 `yaml:"stddev,omitempty" json:"stddev,omitempty"` // default 1/6
 }
 
 // The defaults of exponential popularity, as in YCSB: 95 % of the requests go to

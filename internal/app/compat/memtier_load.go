@@ -108,7 +108,7 @@ func (m *memtier) popularity(letter string) workloads.Popularity {
 	case "Z":
 		return workloads.Popularity{Kind: workloads.Zipf, Exponent: new(cmp.Or(m.zipf, 1)), InOrder: true}
 	case "G":
-		p := workloads.Popularity{Kind: workloads.Gaussian, Deviation: cmp.Or(m.stddev, (keys-1)/6) / keys}
+		p := workloads.Popularity{Kind: workloads.Gaussian, Deviation: new(cmp.Or(m.stddev, max(1, keys-1)/6) / keys)}
 		if m.median != 0 {
 			p.Mean = new((m.median - float64(m.firstKey)) / keys)
 		}
