@@ -69,7 +69,7 @@ func TestAFullCacheIsMeasuredWarm(t *testing.T) {
 			t.Errorf("--warmup %s: %v\n%s", warmup, err, plan)
 		}
 		rec := recordOfLine(t, "%s", line)
-		if slices.Contains(rec.Notices.Codes(), "cache_cold") {
+		if slices.Contains(rec.Notices.Codes(), "cache_cold") == warms {
 			t.Errorf("--warmup %s: notices %v", warmup, rec.Notices.Codes())
 		}
 		got := *rec.Totals.HitRatio
@@ -109,7 +109,7 @@ func TestWarmingACacheRevivesNoExpiredKeys(t *testing.T) {
 }
 
 // Of 20,000 keys, about 6,000 are alive, and 3,000 fit. A simulated LRU cache has 73 % hits. A real one
-// has a few points less after a quick warm-up, since its clock counts whole seconds.
+// has a few points less, since its clock counts whole seconds.
 func TestACacheWithExpiredKeysIsStillWarmed(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()

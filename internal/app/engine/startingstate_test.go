@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -329,7 +330,8 @@ func TestWarmingWritesOnlyLiveKeys(t *testing.T) {
 			driver.Service = service
 			const want = 750 + 474
 			got, rec := warmingOf(t, plan, driver)
-			if got < want-70 || got > want+70 || rec.Notices.Has(cacheCold) != cold {
+			tookTooLong := strings.Contains(fmt.Sprint(rec.Notices.Of(cacheCold)), "keys expired while the cache was warmed")
+			if got < want-70 || got > want+70 || tookTooLong != cold {
 				t.Errorf("%v a request: %d requests, want about %d; notices %v", service, got, want, rec.Notices.Codes())
 			}
 		})
@@ -349,7 +351,7 @@ func (c evictingBy) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 }
 
 func TestACacheThatEvictsByTTLStaysCold(t *testing.T) {
-	for policy, cold := range map[string]bool{"volatile-ttl": true, "volatile-lru": false} {
+	for policy, cold := range map[string]bool{"volatile-ttl": true, "volatile-lfu": false} {
 		synctest.Test(t, func(t *testing.T) {
 			c := fake.NewCluster(2, true)
 			plan, driver := planOf(t, c, workloads.Mix{Command: "SET", TTL: "10s"}, func(_ *Plan, s *workloads.Spec) {
@@ -358,12 +360,49 @@ func TestACacheThatEvictsByTTLStaysCold(t *testing.T) {
 			})
 			plan.Cluster = evictingBy{evicting{c}, policy}
 			plan.Rate = 100
+			plan.FillMisses = true
 			driver.Service = time.Microsecond
 			if rec := mustRun(t, t.Context(), plan); rec.Notices.Has(cacheCold) != cold {
 				t.Errorf("%s: notices %v", policy, rec.Notices.Codes())
 			}
 		})
 	}
+}
+
+// cacheRun runs reads and writes on a full cache with a policy, and returns how long that took on the fake clock.
+func cacheRun(t *testing.T, policy string, fills bool) (*results.Record, time.Duration) {
+	c := fake.NewCluster(2, true)
+	plan, driver := planOf(t, c, workloads.Mix{Command: "SET"}, func(_ *Plan, s *workloads.Spec) {
+		s.Keys = 500
+		s.Operations = append(s.Operations, workloads.Mix{Command: "GET", Misses: 0.5})
+	})
+	plan.Cluster = evictingBy{evicting{c}, policy}
+	plan.Rate = 100
+	plan.FillMisses = fills
+	driver.Service = time.Microsecond
+	began := time.Now()
+	rec := mustRun(t, t.Context(), plan)
+	return rec, time.Since(began)
+}
+
+func TestACacheThatOnlyWritesFillStaysCold(t *testing.T) {
+	for _, fills := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			if rec, _ := cacheRun(t, "allkeys-lfu", fills); rec.Notices.Has(cacheCold) == fills {
+				t.Errorf("fills %t: notices %v", fills, rec.Notices.Codes())
+			}
+		})
+	}
+}
+
+func TestTheClockOfAnLRUCacheTicksInItsWarmUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, byAge := cacheRun(t, "allkeys-lru", true)
+		_, byFrequency := cacheRun(t, "allkeys-lfu", true)
+		if more := byAge - byFrequency; more < 3*time.Second || more > 5*time.Second {
+			t.Errorf("the run took %v longer with LRU, want about 4 s", more)
+		}
+	})
 }
 
 func TestAWarmUpOfOneTTLSettlesTheHitRatio(t *testing.T) {
