@@ -21,6 +21,18 @@ type Skew struct {
 	Method string `json:"method,omitempty" csv:"-"`
 }
 
+// MaxEvenRatio is the largest ratio of the busiest node's load to the mean that is called even.
+const MaxEvenRatio = 1.25
+
+// DominantSlot returns the hottest slot if its requests alone make its node uneven, or nil. No
+// placement of the keys could then even out the nodes, so chance has no part in that.
+func (s *Skew) DominantSlot() *HotSlot {
+	if len(s.HottestSlot) == 0 || s.HottestSlot[0].Share*float64(s.Ops.Nodes) <= MaxEvenRatio {
+		return nil
+	}
+	return &s.HottestSlot[0]
+}
+
 // SkewOfSlotMap is the Skew.Method that lays all requests on one slot map.
 const SkewOfSlotMap = "slot map"
 
@@ -44,6 +56,8 @@ type HotSlot struct {
 	Ops   int64   `json:"ops"`
 	Share float64 `json:"share"`
 	Node  string  `json:"node"` // address of its owner at the end
+	// Key is the only key that a generated load has in this slot, without the run's prefix. Only a DominantSlot may have it.
+	Key string `json:"key,omitempty" csv:"-"`
 }
 
 // HotTag is a hash tag with many operations. If Skew.TagsOneIn is above 1, its

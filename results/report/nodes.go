@@ -85,11 +85,12 @@ func skewSection(rec *results.Record) human.Section {
 		after = results.NodeSkew{}
 	}
 	for _, by := range []struct {
-		name string
-		skew results.NodeSkew
-	}{{"operations", k.Ops}, {"keys", k.Keys}, {"operations after", after}} {
+		name  string
+		skew  results.NodeSkew
+		cause string
+	}{{"operations", k.Ops, dominantText(rec)}, {"keys", k.Keys, ""}, {"operations after", after, dominantText(rec)}} {
 		if s := by.skew; s.Nodes > 1 && s.Total > 0 {
-			t.Add("by "+by.name, fmt.Sprintf("%s (busiest node / mean); %s; total %s", overMean(s), evenSpreadText(s), human.Count(s.Total)))
+			t.Add("by "+by.name, clauses(overMean(s)+" (busiest node / mean)", cmp.Or(by.cause, evenSpreadText(s)), "total "+human.Count(s.Total)))
 			t.PutHidden(human.Text("by", by.name).With("nodes", s.Nodes).With("total", s.Total).
 				With("skew_ratio", tables.If(s.MaxOverMean > 0, s.MaxOverMean)).
 				With("random_low_ratio", tables.If(s.BandHigh > 0, s.BandLow)).With("random_high_ratio", tables.If(s.BandHigh > 0, s.BandHigh)))
@@ -164,10 +165,6 @@ func hottestTags(all []results.HotTag) string {
 // excess that chance explains.
 const farUnevenFactor = 3
 
-// maxEvenRatio is the largest ratio of the busiest node's load to the mean that is
-// called even. A higher ratio is called uneven, even if chance explains it.
-const maxEvenRatio = 1.25
-
 // uneven reports whether the busiest node has a larger load than chance
 // explains.
 func uneven(s results.NodeSkew) bool {
@@ -192,7 +189,7 @@ func unevenness(s results.NodeSkew) string {
 	case uneven(s):
 		return "more uneven than chance"
 	}
-	if s.MaxOverMean > maxEvenRatio {
+	if s.MaxOverMean > results.MaxEvenRatio {
 		return "uneven, but no more than expected by chance with so few keys or requests"
 	}
 	return "as even as chance allows"

@@ -1,6 +1,9 @@
 package report
 
 import (
+	"cmp"
+	"fmt"
+
 	"slotbench/internal/text/human"
 	"slotbench/results"
 )
@@ -44,6 +47,19 @@ func withOwnership(rec *results.Record, chance string) string {
 	return clauses(chance, "unequal slots alone give "+human.Ratio(ratio))
 }
 
+// dominantText names the key or slot that alone makes the nodes uneven, if the load has so few keys
+// that the range of chance covers their skew. Otherwise it returns "".
+func dominantText(rec *results.Record) string {
+	hot := rec.Skew.DominantSlot()
+	if hot == nil || uneven(rec.Skew.Ops) {
+		return ""
+	}
+	if hot.Key != "" {
+		return fmt.Sprintf("the key %.40q gets %s", hot.Key, human.Percent(hot.Share))
+	}
+	return fmt.Sprintf("slot %d gets %s", hot.Slot, human.Percent(hot.Share))
+}
+
 // skewRemark returns what stands next to the slot skew in the table of one run.
 func skewRemark(rec *results.Record, changed, brief bool) string {
 	what, chance := "busiest node / mean", ""
@@ -57,13 +73,16 @@ func skewRemark(rec *results.Record, changed, brief bool) string {
 	}
 	lineIsFull := changed && brief
 	if high := rec.Skew.Ops.BandHigh; high > 0 && !lineIsFull {
-		chance = "by chance ≤" + human.Ratio(high)
+		chance = cmp.Or(dominantText(rec), "by chance ≤"+human.Ratio(high))
 	}
 	return clauses(what, withOwnership(rec, chance))
 }
 
 // skewText describes the skew in a sentence.
 func skewText(rec *results.Record) string {
+	if cause := dominantText(rec); cause != "" {
+		return "operations by node: uneven, since " + cause + " of them"
+	}
 	if ops := rec.Skew.Ops; ops.Nodes > 1 && ops.BandHigh > 0 {
 		return "operations by node: " + withOwnership(rec, unevenness(ops))
 	}

@@ -55,3 +55,15 @@ func TestTheSkewOfAGeneratedLoadIsNotTheUsers(t *testing.T) {
 		}
 	}
 }
+
+func TestOneKeyWithAllRequestsIsNoChance(t *testing.T) {
+	for key, want := range map[string]string{"config": `the key "config" gets 100 %`, "": "slot 2 gets 100 %"} {
+		rec := skewedRun(4, results.NodeSkew{Nodes: 2, MaxOverMean: 2, BandHigh: 2}, 0, 0, 900, 0, 0, 0, 0, 0)
+		rec.Skew.HottestSlot = []results.HotSlot{{Slot: 2, Ops: 900, Share: 1, Key: key}}
+		for _, text := range []string{skewRemark(rec, false, false), skewText(rec), slotsFindingOf(rec)} {
+			if strings.Contains(text, "chance") || !strings.Contains(text, want) {
+				t.Errorf("got %q, want %q", text, want)
+			}
+		}
+	}
+}

@@ -104,6 +104,8 @@ func slotsFinding(c *plot.Slots, owners []int, rec *results.Record) string {
 	switch {
 	case ownedShare*float64(nodes) > maxEqualSlots && ownedExcess >= max(slotExcess, nodeExcess/2):
 		return text + " Cause: it owns more slots."
+	case dominantText(rec) != "":
+		return text + " Cause: " + dominantText(rec) + "."
 	case !uneven(rec.Skew.Ops) || 2*slotExcess < nodeExcess:
 		return text
 	case skewIsNotTheUsers(rec):
