@@ -15,6 +15,7 @@ func (r *Record) RareErrors() bool {
 	failed, requests := float64(r.Totals.Errors), float64(r.Totals.Requests)
 	rare := failed <= rareErrorShare*requests || (failed <= fewErrors && failed <= fewErrorsShare*requests)
 	harmed := len(r.Harm) > 0 || len(r.LeftChanged) > 0 || (r.Integrity != nil && r.Integrity.Lost+r.Integrity.Doubled > 0)
+	harmed = harmed || (r.Counters != nil && r.Counters.OwnKeysVanished)
 	phaseFailed := (r.Preload != nil && r.Preload.Errors > 0) || slices.ContainsFunc(r.Migrations, func(m Migration) bool { return m.Error != "" })
 	return failed > 0 && rare && !harmed && !phaseFailed && len(r.Events) == 0 && len(r.Agents) == 0 && r.Library == nil
 }

@@ -49,7 +49,7 @@ import (
 // The exit codes.
 const (
 	exitOK     = 0
-	exitFailed = 1 // the run failed or was interrupted, or its verdict is ERRORS
+	exitFailed = 1 // the job was not done: it failed, was interrupted, or left requests unsent
 	exitUsage  = 2 // the command line is invalid, and nothing was done
 	exitGate   = gate.ExitBroken
 )

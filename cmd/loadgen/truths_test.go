@@ -326,11 +326,11 @@ var truths = []truth{
 			gates: "100us < during.p50 < 125us"},
 	}},
 	{"keys vanish outside the moved slots", systems{sysA: {losesKeys(2)}}, []reading{
-		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: 4, says: "keys are missing",
+		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: exitFailed, says: "keys are missing",
 			want: "verdict_reasons=keys_vanished gate_outcome=cannot+tell"},
 	}},
 	{"keys vanish in the warm-up", systems{sysA: {losesPreload}}, []reading{
-		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: 4, says: "keys are missing"},
+		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: exitFailed, says: "keys are missing"},
 	}},
 	{"replicas on one side", systems{}, []reading{
 		{line: runLine + sysB + " '" + sysB + " --replicas 1 --server-arg=hz=50'", loads: openLoop,

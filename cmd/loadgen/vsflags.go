@@ -180,7 +180,10 @@ func (o *runCommand) runComparison(cmd *cobra.Command, e *versus.Experiment) err
 		fmt.Fprintf(o.stderr, "loadgen: %s ended early or had errors; the records say why\n", human.Counted(found.Partial, "run"))
 		return errReported
 	}
-	return compared
+	if found.Failed != nil || found.Comparison == nil {
+		return compared
+	}
+	return cmp.Or(o.failIfUnsent(found.Unsent, found.Comparison.Gates), compared)
 }
 
 // presentComparison prints a comparison, and enforces its gates.

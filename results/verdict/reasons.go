@@ -27,15 +27,17 @@ func reasonsOf(rec *results.Record) (all []reason) {
 
 // The codes of the reasons that this package treats specially.
 const (
-	requestsFailed = "requests_failed"
-	outageErrors   = "outage_errors"
-	fellBehind     = "fell_behind"
-	coresShared    = "cores_shared"
-	agentLost      = "agent_lost"
-	eventErrors    = "event_errors"
-	lostToEvent    = "lost_to_event"
-	drift          = "drift"
-	clientBusy     = "client_busy"
+	requestsFailed  = "requests_failed"
+	outageErrors    = "outage_errors"
+	fellBehind      = "fell_behind"
+	coresShared     = "cores_shared"
+	agentLost       = "agent_lost"
+	eventErrors     = "event_errors"
+	lostToEvent     = "lost_to_event"
+	drift           = "drift"
+	clientBusy      = "client_busy"
+	eventNotReached = "event_not_reached"
+	messagesLost    = "messages_lost"
 )
 
 // The classes of reasons. One that is in none of them reports errors or lost data, and is never left out.

@@ -137,6 +137,10 @@ func adviceFor(rec *results.Record, code string) string {
 		return "look at the lost agent's output and its network, and run again"
 	case status == results.Errors && rec.Totals.Requests == 0 && rec.Config.WaitTime != nil:
 		return "run again with a --duration well above the wait time, or with more --connections"
+	case code == eventNotReached:
+		return "lengthen the load; without --duration, -n or phases, it waits for the last event"
+	case code == messagesLost:
+		return "lower the load, or accept some losses with a gate such as 'lost < 1%'"
 	case code == requestsFailed && rec.ErrorReplies() == "":
 		return "the report has the errors by kind and operation"
 	case status == results.Errors, !slices.Contains(ofTheMeasurement, code) && code != "":

@@ -235,6 +235,8 @@ type Plan struct {
 	// MigrateForP99 repeats the migration of Migrate until it has met enough requests for a p99,
 	// if the run has no given rate. Runs at a given rate stay comparable with stored ones.
 	MigrateForP99 bool
+	// MigrateGiven is true if the user has asked for that migration, so that a run without it has failed.
+	MigrateGiven bool
 	// Participant, if not nil, makes this run send its load in interleaved slices with other
 	// runs.
 	Participant *interleave.Participant

@@ -48,6 +48,8 @@ type Claim struct {
 	// OwnsKeys is true if the servers held no keys of others, and nobody else moved slots. Their
 	// counts of keys are then exact, as long as none expire.
 	OwnsKeys bool
+	// RunsPrograms is true if a program of the user's ran, which may delete keys on purpose.
+	RunsPrograms bool
 	// Preloaded is the number of keys that the run has written and never removes or lets expire, or 0.
 	Preloaded int64
 	Expires   bool // the run may have given keys a time to live
@@ -97,7 +99,10 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		if lists.SumOf(before, func(n targets.NodeStats) int64 { return n.Evicted }) == 0 { // keys may vanish in the warm-up too
 			held = max(held, c.Preloaded)
 		}
-		out.Findings = append(out.Findings, keys(c, held, primaryKeys(after), *out.Expired+*evicted))
+		left, dropped := primaryKeys(after), *out.Expired+*evicted
+		found := keys(c, held, left, dropped)
+		out.OwnKeysVanished = found.Outcome == results.Disagrees && lacksOwnKeys(c, left+dropped, out.Findings[0].Outcome == results.Others)
+		out.Findings = append(out.Findings, found)
 	}
 	if !c.Expires && !slices.ContainsFunc(before, func(n targets.NodeStats) bool { return n.Expiring < 0 }) {
 		expiring := lists.SumOf(before, func(n targets.NodeStats) int64 { return n.Expiring })
@@ -251,6 +256,13 @@ func keys(c Claim, before, after, expiredOrEvicted int64) results.Finding {
 	f.Text = fmt.Sprintf("keys are missing: the servers held %s before the measurement and %s after it, but the run deleted %s, and %s expired or were evicted",
 		human.Count(before), human.Count(after), deleted, human.Count(expiredOrEvicted))
 	return f
+}
+
+// lacksOwnKeys reports whether missing keys were the run's. The servers held no others when it began, but
+// another client may have come since, and removed its own. So beside other clients, fewer keys than the preload's
+// must be accounted for.
+func lacksOwnKeys(c Claim, accountedFor int64, sawOthers bool) bool {
+	return c.OwnsKeys && !c.RunsPrograms && (!sawOthers || accountedFor < c.Preloaded)
 }
 
 func expirations(expiring, expired int64, alone bool) results.Finding {

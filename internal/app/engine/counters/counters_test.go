@@ -77,3 +77,26 @@ func TestNoRequests(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoseKeysHaveVanished(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Claim)
+		left   int64 // of 1,000 keys, 400 of which the run has preloaded
+		want   bool
+	}{
+		"none is missing":                {func(*Claim) {}, 1000, false},
+		"the run is alone":               {func(*Claim) {}, 900, true},
+		"the servers held others' keys":  {func(c *Claim) { c.OwnsKeys = false }, 0, false},
+		"the user's program ran":         {func(c *Claim) { c.RunsPrograms = true }, 0, false},
+		"a later client removes its own": {func(c *Claim) { c.WithKeys = 3000 }, 400, false},
+		"a later client removes more":    {func(c *Claim) { c.WithKeys = 3000 }, 399, true},
+	} {
+		claim := Claim{Succeeded: 1000, Commands: 1050, LoadCommands: 1000, WithKeys: 1000, OwnsKeys: true, Preloaded: 400}
+		c.change(&claim)
+		before := []targets.NodeStats{{Commands: 100, Keys: 1000}}
+		after := []targets.NodeStats{{Commands: 1110, Keys: c.left}}
+		if got := Compare(claim, before, after); got.OwnKeysVanished != c.want {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

@@ -43,14 +43,18 @@ func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
 	return mh
 }
 
-// assessUnder assesses the runs. Failed requests spoil no figure if they are within the user's gates.
+// assessUnder assesses the runs. Failed requests and lost messages spoil no figure if they are within the user's gates.
 func (s *Series) assessUnder(gates []compare.Gate) {
 	s.errorGates = lists.Where(gates, func(g compare.Gate) bool { return g.Less && !g.Relative && assess.LimitsErrors(g.Metric.Name) })
+	lossGates := lists.Where(gates, func(g compare.Gate) bool { return g.Less && !g.Relative && assess.LimitsLostMessages(g.Metric.Name) })
 	s.assessed = assess.All(s.records)
 	for i, rec := range s.records {
 		limits := assess.DecidingLimits(s.errorGates, func(g compare.Gate) string { return g.Metric.Name }, rec)
 		if len(limits) > 0 && compare.Worst(compare.JudgeRun(limits, rec)) == compare.Held {
 			s.assessed[i] = s.assessed[i].WithoutRequestErrors()
+		}
+		if len(lossGates) > 0 && compare.Worst(compare.JudgeRun(lossGates, rec)) == compare.Held {
+			s.assessed[i] = s.assessed[i].WithoutLostMessages()
 		}
 	}
 }

@@ -25,7 +25,8 @@ type Report struct {
 	Failed     error              // why the runs could not be compared, or the comparison not be kept
 
 	// These are known only to the experiment that made the runs.
-	Partial int // number of runs that are partial or have errors
+	Partial int   // number of runs that are partial or have errors
+	Unsent  int64 // the sum of compare.UnacceptedUnsent over all runs
 }
 
 // Formats lists the formats of a comparison.
@@ -51,6 +52,9 @@ func (s *series) conclude() *Report {
 	found := &Report{Sides: explainMissing(s.sides), Subjects: s.order.Subjects, Folder: s.runner.Folder, Partial: s.partial}
 	if !s.hasRuns() {
 		return found
+	}
+	for _, side := range s.sides {
+		found.Unsent += lists.SumOf(side.Runs, func(run compare.Run) int64 { return compare.UnacceptedUnsent(s.Gates, run.Record) })
 	}
 	c, err := compare.Compare(found.Sides, compare.Options{Primary: s.Primary, Gates: s.Gates})
 	if err != nil {

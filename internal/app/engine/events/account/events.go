@@ -53,7 +53,7 @@ func (f *filler) fillEvents() {
 		event := f.newEvent(s)
 		f.warnOfStart(s)
 		if s.Begun.IsZero() {
-			if !s.ByFlag {
+			if !s.ByDefault {
 				f.addEvent(&s.Period, event)
 			}
 			continue

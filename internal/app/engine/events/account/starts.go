@@ -25,11 +25,9 @@ func (f *filler) warnOfStart(s *StepFacts) {
 		if failed.Step == s.Previous {
 			f.notices.Add(eventSkipped.Newf("the steps after %q were skipped, since it had failed", failed.Text).About(failed.Text))
 		}
-	case s.Begun.IsZero() && s.Previous != nil && f.stepOf(s.Previous).Begun.IsZero(): // the warning about that one says it
 	case s.Begun.IsZero() && s.Kind == timeline.Migrate && s.Previous == nil:
 		f.notices.Add(migrationNotReached.New("nothing was migrated: the measurement ended before the migration was due"))
-	case s.Begun.IsZero():
-		f.notices.Add(eventNotReached.Newf("the event %q was not reached: the measurement ended before it was due", s.Text).About(s.Text))
+	case s.Begun.IsZero(): // the verdict says it
 	case s.Unrest != "":
 		f.notices.Add(eventNotCalm.Newf("the event %q began before the cluster was calm: %s", s.Text, s.Unrest).About(s.Text))
 	case !s.DueAt.IsZero() && late > lateAfter && !s.ByFlag && !f.OwnTimes:

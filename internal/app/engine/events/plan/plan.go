@@ -22,17 +22,18 @@ import (
 
 // Settings says which events a run has.
 type Settings struct {
-	Events    []timeline.Event
-	Migrate   int              // number of slots that the flag --migrate moves; 0: none
-	MigrateAt float64          // start of that migration as a share of the run
-	ForP99    bool             // that migration is repeated until it has met enough requests for a p99
-	AllForP99 bool             // so is each migration among the Events
-	Strategy  targets.Strategy // how slots move unless an event says so; "": the target's default
-	Aimed     *slot.Slot       // the slot that gets all requests of the workload; nil: none
-	Duration  time.Duration    // of the measurement; 0: it ends in another way
-	Extends   bool             // the measurement may take longer, if events need that
-	SelfTimed bool             // the load ends by itself
-	Length    time.Duration    // the time after which it does; 0: unknown
+	Events       []timeline.Event
+	Migrate      int              // number of slots that the flag --migrate moves; 0: none
+	MigrateGiven bool             // the user has typed that flag
+	MigrateAt    float64          // start of that migration as a share of the run
+	ForP99       bool             // that migration is repeated until it has met enough requests for a p99
+	AllForP99    bool             // so is each migration among the Events
+	Strategy     targets.Strategy // how slots move unless an event says so; "": the target's default
+	Aimed        *slot.Slot       // the slot that gets all requests of the workload; nil: none
+	Duration     time.Duration    // of the measurement; 0: it ends in another way
+	Extends      bool             // the measurement may take longer, if events need that
+	SelfTimed    bool             // the load ends by itself
+	Length       time.Duration    // the time after which it does; 0: unknown
 }
 
 // steps returns all events in the order in which they are due in a measurement of
@@ -44,7 +45,7 @@ func (c *Settings) steps(duration time.Duration) []*Step {
 			Text:  fmt.Sprintf("at=%g%% migrate slots=%d", 100*c.MigrateAt, c.Migrate),
 			Share: c.MigrateAt, Kind: timeline.Migrate, Slots: c.Migrate,
 		}
-		steps = append(steps, &Step{Event: event, ByFlag: true, ForP99: c.ForP99})
+		steps = append(steps, &Step{Event: event, ByFlag: true, ByDefault: !c.MigrateGiven, ForP99: c.ForP99})
 	}
 	var previous *Step
 	for _, event := range c.Events {

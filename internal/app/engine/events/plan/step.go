@@ -11,9 +11,10 @@ import (
 // Step is one event of a run, planned for its target. It does not change once the plan is made.
 type Step struct {
 	timeline.Event
-	Number int  // its position in the plan, from 1
-	ByFlag bool // the event comes from the flag --migrate
-	ForP99 bool // see Settings.ForP99
+	Number    int  // its position in the plan, from 1
+	ByFlag    bool // the event comes from the flag --migrate
+	ByDefault bool // the user has not typed that flag
+	ForP99    bool // see Settings.ForP99
 
 	Aim     Aim
 	Risked  []slot.Slot      // the slots that the plan expects on its node
