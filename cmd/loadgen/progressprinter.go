@@ -19,7 +19,7 @@ import (
 type progressPrinter struct {
 	*live.Line
 	quiet bool
-	// onlyWarnings silences all but Note and serious notices.
+	// onlyWarnings silences all but Note and prominent notices.
 	onlyWarnings bool
 
 	mu       sync.Mutex
@@ -45,7 +45,7 @@ func (t *progressPrinter) Notify(n notice.Notice) {
 	switch {
 	case notice.WarnsOfLoss(n):
 		fmt.Fprintln(t.Stderr(), text)
-	case n.Serious() || !t.onlyWarnings:
+	case n.IsProminent() || !t.onlyWarnings:
 		t.say(text)
 	}
 }

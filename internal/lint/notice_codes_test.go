@@ -30,13 +30,17 @@ func TestNoticeCodes(t *testing.T) {
 	}
 }
 
-// noticeDefinition is a call of notice.Define.
+// noticeDefinition is a call of notice.Define or notice.DefineProminent.
 type noticeDefinition struct {
 	path string
 	call *ast.CallExpr
 }
 
 func (d noticeDefinition) code() string { return types.ExprString(d.call.Args[0]) }
+
+func (d noticeDefinition) isWarning() bool {
+	return len(d.call.Args) > 1 && types.ExprString(d.call.Args[1]) == "notice.Warning"
+}
 
 // noticeDefinitions returns those of the whole module. It also finds notices without a code.
 func noticeDefinitions(t *testing.T) (all []noticeDefinition) {
@@ -50,7 +54,7 @@ func noticeDefinitions(t *testing.T) (all []noticeDefinition) {
 		if within(filepath.ToSlash(path), "internal/app") && uncoded.Match(source) {
 			t.Errorf("%s adds a notice without a code: use notice.Define and Record.Notify", path)
 		}
-		if !bytes.Contains(source, []byte("notice.Define(")) {
+		if !bytes.Contains(source, []byte("notice.Define")) {
 			return err
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), path, source, parser.SkipObjectResolution)
@@ -58,7 +62,7 @@ func noticeDefinitions(t *testing.T) (all []noticeDefinition) {
 			return err
 		}
 		for node := range ast.Preorder(file) {
-			if call, ok := node.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "notice.Define" {
+			if call, ok := node.(*ast.CallExpr); ok && strings.HasPrefix(types.ExprString(call.Fun), "notice.Define") {
 				all = append(all, noticeDefinition{path, call})
 			}
 		}

@@ -2,7 +2,6 @@ package lint
 
 import (
 	"go/ast"
-	"go/types"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -31,12 +30,14 @@ func soundRun() *results.Record {
 		},
 		Pacing:      &results.Pacing{Error: latency(50)},
 		Undisturbed: &results.Undisturbed{Share: 1, Response: latency(200), Lag: latency(50)},
-		Nodes:       []results.Node{{CPUSeconds: new(1.0)}},
-		Skew:        results.Skew{Ops: results.NodeSkew{Nodes: 3, MaxOverMean: 1.2}},
-		Migrations:  []results.Migration{{Seconds: 1, PauseMillis: new(50.0)}},
-		Events:      []results.Event{{Unavailable: new(1.0), Outage: &results.Outage{LostWrites: new(int64(1))}}},
-		Integrity:   &results.Integrity{Keys: 10, Lost: 1, LostToEvents: 1},
-		Deliveries:  []results.Delivery{{Expected: 10, Lost: new(int64(1))}},
+		Nodes: []results.Node{{
+			CPUSeconds: new(1.0), RSSBytes: new(int64(9e7)), UsedBytes: new(int64(8e7)), Growth: &results.Growth{Keys: 1e5, Bytes: 8e7},
+		}},
+		Skew:       results.Skew{Ops: results.NodeSkew{Nodes: 3, MaxOverMean: 1.2}, OpsAfter: &results.NodeSkew{Nodes: 3, MaxOverMean: 1.1}},
+		Migrations: []results.Migration{{Seconds: 1, PauseMillis: new(50.0)}},
+		Events:     []results.Event{{Unavailable: new(1.0), Outage: &results.Outage{LostWrites: new(int64(1))}}},
+		Integrity:  &results.Integrity{Keys: 10, Lost: 1, LostToEvents: 1},
+		Deliveries: []results.Delivery{{Expected: 10, Delivered: 9, Lost: new(int64(1)), Response: latency(300)}},
 	}
 }
 
@@ -70,26 +71,45 @@ var evidence = map[notice.Code]func(*results.Record){
 	},
 }
 
-// TestEachWarningReachesItsGates walks the warnings that a run can have, as the source defines
-// them. A gate close to the value of a metric decides without the warning, and cannot tell with it.
+// isOfRuns reports whether a folder defines the notices of single runs.
+func isOfRuns(dir string) bool {
+	ofOptions := within(dir, "internal/app/run") || dir == "internal/app/compat"
+	return dir == "results" || dir == "results/assess" || within(dir, "internal/app/engine") || ofOptions
+}
+
+// TestFailedRequestsFailTheJob is the consequence of the one warning of a run that bounds no metric.
+func TestFailedRequestsFailTheJob(t *testing.T) {
+	rec := soundRun()
+	rec.Verdict = results.Verdict{}
+	rec.Totals.Errors = 1
+	if a := assess.Run(rec); !a.Failed(false) || !slices.Contains(a.Verdict.Codes, string(results.RequestsFailed.Code)) {
+		t.Errorf("the verdict is %+v", a.Verdict)
+	}
+}
+
+// TestEachWarningReachesItsGates walks the warnings that a run can have, as the source defines them. Each
+// names metrics. A gate close to the value of one decides without the warning, and cannot tell with it.
 func TestEachWarningReachesItsGates(t *testing.T) {
 	walked := 0
 	for _, d := range noticeDefinitions(t) {
 		dir := filepath.ToSlash(filepath.Dir(d.path))
+		if !d.isWarning() || !isOfRuns(dir) {
+			continue
+		}
 		kind := notice.Kind{Code: notice.Code(strings.Trim(d.code(), `"`)), Severity: notice.Warning, Metrics: metricsIn(d.call.Args[2:])}
 		rec := soundRun()
 		switch {
-		case types.ExprString(d.call.Args[1]) != "notice.Warning":
-			continue
-		case kind.Code == assess.WaitedForJobs.Code: // the engine finds it, and it doubts no figure
+		case kind.Code == results.RequestsFailed.Code:
 			continue
 		case dir == "results/assess" && evidence[kind.Code] != nil:
 			evidence[kind.Code](rec)
 		case dir == "results/assess":
-		case (dir == "results" || within(dir, "internal/app/engine") || dir == "internal/app/run") && kind.Metrics != nil:
-			rec.Notify(kind.New("planted"))
-		default:
+		case kind.Metrics == nil:
+			t.Errorf("%s: no gate sees the warning %s: name the metrics that it puts in doubt, let a rule in "+
+				"results/assess fail the job, or make it a note (notice.DefineProminent)", d.path, kind.Code)
 			continue
+		default:
+			rec.Notify(kind.New("planted"))
 		}
 		found := assess.Run(rec).Notices().Serious().Of(kind)
 		if len(found) != 1 || len(found[0].Metrics) == 0 {
@@ -115,7 +135,7 @@ func TestEachWarningReachesItsGates(t *testing.T) {
 
 // metricsIn returns the metrics that the last arguments of notice.Define name.
 func metricsIn(args []ast.Expr) (metrics []string) {
-	groups := map[string][]string{"Latency": notice.Latency, "Response": notice.Response, "Delivery": notice.Delivery}
+	groups := map[string][]string{"Latency": notice.Latency, "Response": notice.Response, "Delivery": notice.Delivery, "Memory": notice.Memory}
 	for _, arg := range args {
 		for node := range ast.Preorder(arg) {
 			switch node := node.(type) {

@@ -30,3 +30,28 @@ func Dropped(departures []results.Departure) (requests int64) {
 	}
 	return requests
 }
+
+// unreplayedShare returns the share of the application's requests that a replay has dropped or could not
+// read. It is 1 without a replay's counts.
+func unreplayedShare(r *results.Replay) float64 {
+	if r == nil {
+		return 1
+	}
+	missing := Dropped(r.Departures) + r.BadLines
+	return float64(missing) / float64(max(1, missing+r.Requests))
+}
+
+// mayLackSlowest is the effect of a share of the requests that was left out. They may have been the slowest,
+// so a percentile is a lower bound if there are more of them than lie above it. The mean counts as the median.
+func mayLackSlowest(share float64) effect {
+	return func(m *Metric, value float64) Range {
+		above := 0.5
+		if m.quantile != nil && m.quantile.share > 0 {
+			above = 1 - m.quantile.share
+		}
+		if share > above {
+			return atLeast(m, value)
+		}
+		return exactly(value)
+	}
+}

@@ -32,14 +32,24 @@ func (a *Assessment) judgeWarnings(rec *results.Record) (found []finding) {
 func effectOf(code notice.Code, rec *results.Record) (cause string, leaves effect) {
 	switch code {
 	case "latency_capped", "latency_negative", "migration_not_reached", "migration_partly_seen", "owners_not_settled",
-		"messages_untracked", "pause_probe_problem", "cache_cold", "handover_not_paused":
+		"messages_untracked", "pause_probe_problem", "cache_cold", "handover_not_paused",
+		"migration_aborted", "slots_left_open", "clients_not_connected", "load_ended_early":
 		return ByMethod, atLeast
+	case "cores_not_own":
+		return ByShared, worsens
 	case "io_threads_poll", "other_clients":
 		return ByMethod, atMost
 	case "server_throttled", "fills_failed", "pause_probe_errors", "no_failover_expected":
 		return ByMethod, worsens
 	case "trace_few_clients": // a comparison still shows which system serves them faster
 		return ByWorkload, atLeast
+	case "trace_prefix_misses", "replay_keys_missing", "reused_keys_missing", "steps_may_overtake",
+		"replay_without_subscribers", "trace_scripts_replaced": // the load found less, or cost less, than the intended one
+		return ByWorkload, atLeast
+	case "reused_sizes_differ", "keys_not_reset", "replay_log_missing":
+		return ByWorkload, voids
+	case "trace_skipped", "trace_bad_lines":
+		return ByWorkload, mayLackSlowest(unreplayedShare(rec.Replay))
 	case "trace_bursts":
 		return ByWorkload, worsens
 	case "trace_reader_late":

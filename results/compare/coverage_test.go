@@ -87,10 +87,10 @@ func TestLaunchWarnings(t *testing.T) {
 	}
 	c := &Comparison{Sides: []Summary{side("redis", "standalone"), side("dragonfly", "cluster")}}
 	if got := c.launchWarnings(); len(got) != 1 || !states(got[0], launchDiffers, "dragonfly", "proactor_threads", "cluster") {
-		t.Errorf("warnings %q", got)
+		t.Errorf("warnings %v", got)
 	}
 	c.Sides[0] = c.Sides[1]
 	if got := c.launchWarnings(); got != nil {
-		t.Errorf("equal sides: warnings %q", got)
+		t.Errorf("equal sides: warnings %v", got)
 	}
 }

@@ -157,10 +157,10 @@ func TestTurnWarnings(t *testing.T) {
 	}
 	warnings := c.turnWarnings()
 	if len(warnings) != 3 || !states(warnings[0], tables.SlicesDisturbed, "20 %") {
-		t.Fatalf("warnings = %q, want 3, the first about other processes", warnings)
+		t.Fatalf("warnings = %v, want 3, the first about other processes", warnings)
 	}
 	if warnings = warnings[1:]; !states(warnings[0], busyBetweenSlices, "saving", "30 %") || !states(warnings[1], neverRestarted, "theirs") {
-		t.Errorf("remaining warnings = %q, want one about CPU use out of turn and one about a process that was never restarted", warnings)
+		t.Errorf("remaining warnings = %v, want one about CPU use out of turn and one about a process that was never restarted", warnings)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestWarningAboutForks(t *testing.T) {
 	}
 	c := &Comparison{Sides: []Summary{side("quiet", 0), side("saving", 3)}}
 	if warnings := c.turnWarnings(); len(warnings) != 1 || !states(warnings[0], forkedInSlices, "saving", "6") {
-		t.Errorf("warnings = %q, want one about the forks of both runs of saving", warnings)
+		t.Errorf("warnings = %v, want one about the forks of both runs of saving", warnings)
 	}
 }
 

@@ -138,7 +138,7 @@ func noticesOf(rec *results.Record) (all []sharedNotice) {
 			all = append(all, sharedNotice{Notice: n, expected: own, rank: warningRank})
 		}
 	}
-	for _, n := range assess.Run(rec).Notices().Serious() {
+	for _, n := range assess.Run(rec).Notices().Prominent() {
 		inVerdict := rec.Verdict.Status == results.Errors && (n.Code == results.RequestsFailed.Code || n.Code == results.TargetHarmed.Code)
 		if !inVerdict && n.Code != results.RunPartial.Code { // each experiment says what it does with a partial run
 			all = append(all, sharedNotice{Notice: n, rank: warningRank})

@@ -26,7 +26,7 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	if len(c.Tests) > 0 { // every test keeps its row, even if the screen is too low
 		s := newSuite(c)
 		doc, _ := s.answer(output.View{Medium: human.OnTerminal, Style: o.style()})
-		doc.Notices = tables.ForScreen(doc.Notices.Serious().Where(s.affectsAnswer), o.Height)
+		doc.Notices = tables.ForScreen(doc.Notices.Prominent().Where(s.affectsAnswer), o.Height)
 		doc.Closing = closing
 		return doc.Terminal(w, o.style())
 	}

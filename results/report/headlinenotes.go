@@ -142,7 +142,7 @@ func (h *headline) screenNotices(all notice.List) notice.List {
 		}
 		return n
 	})
-	news, _ := h.splitNotices(all.Serious())
+	news, _ := h.splitNotices(all.Prominent())
 	return news
 }
 
@@ -150,7 +150,7 @@ func (h *headline) screenNotices(all notice.List) notice.List {
 func (h *headline) splitNotices(all notice.List) (news, repeats notice.List) {
 	news, repeats = h.verdict.Split(all.Where(h.concerns))
 	isFootnote := func(n notice.Notice) bool {
-		return n.Serious() && !notice.WarnsOfLoss(n) && h.markOf(func(c assess.Caveat) bool { return c.Code == n.Code }) != ""
+		return n.IsProminent() && !notice.WarnsOfLoss(n) && h.markOf(func(c assess.Caveat) bool { return c.Code == n.Code }) != ""
 	}
 	return news.Where(func(n notice.Notice) bool { return !isFootnote(n) }), append(repeats, news.Where(isFootnote)...)
 }

@@ -45,13 +45,13 @@ const fewWarnings = 2
 // takeUrgent moves the errors and warnings from a document's notices into a section. If they are
 // many, it takes only the errors and the warnings of lost data, and links to the others.
 func takeUrgent(doc *human.Document) (s human.Section) {
-	areFew := len(notice.Merge(doc.Notices).Serious()) <= fewWarnings
+	areFew := len(notice.Merge(doc.Notices).Prominent()) <= fewWarnings
 	isUrgent := func(n notice.Notice) bool {
-		return n.Serious() && (areFew || n.Severity == notice.Error || notice.WarnsOfLoss(n))
+		return n.IsProminent() && (areFew || n.Severity == notice.Error || notice.WarnsOfLoss(n))
 	}
 	s.Lead = lists.Map(notice.Merge(doc.Notices.Where(isUrgent)), human.NoticeLine)
 	doc.Notices = doc.Notices.Where(func(n notice.Notice) bool { return !isUrgent(n) })
-	if n := len(notice.Merge(doc.Notices).Serious()); n > 0 {
+	if n := len(notice.Merge(doc.Notices).Prominent()); n > 0 {
 		s.Lead = append(s.Lead, human.Line{Text: "Read the " + human.Counted(n, "warning") + " first.", Indented: true, Link: human.NoticesID})
 	}
 	return s

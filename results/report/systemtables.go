@@ -79,7 +79,7 @@ func unnamed(p human.Picture) human.Picture {
 
 // ownWarnings returns the warnings that another system has with other figures. The comparison quotes only one of them.
 func (r typicalRun) ownWarnings(all []typicalRun) notice.List {
-	return r.Notices.Serious().Where(func(own notice.Notice) bool {
+	return r.Notices.Prominent().Where(func(own notice.Notice) bool {
 		return slices.ContainsFunc(all, func(other typicalRun) bool {
 			hasOtherText := func(n notice.Notice) bool { return n.Same(own) && n.Text != own.Text }
 			return other.Record != r.Record && slices.ContainsFunc(other.Notices, hasOtherText)

@@ -65,18 +65,18 @@ var moreNotices = notice.Define("more_notices", notice.Warning)
 // or a stall, whatever the room. With 0 rows it returns all.
 func ForScreen(all notice.List, rows int) notice.List {
 	const rowsPerNotice = 8 // one takes about three, and the answer needs over half of the screen
-	serious := notice.Merge(all).Serious()
+	prominent := notice.Merge(all).Prominent()
 	most := max(2, rows/rowsPerNotice)
-	if rows <= 0 || len(serious) <= most {
+	if rows <= 0 || len(prominent) <= most {
 		return all
 	}
-	shown := slices.Clone(serious[:most-1])
-	for _, n := range serious[most-1:] {
+	shown := slices.Clone(prominent[:most-1])
+	for _, n := range prominent[most-1:] {
 		if isNeverHidden(n) && !slices.Contains(shown.Codes(), string(n.Code)) {
 			shown.Add(n)
 		}
 	}
-	if rest := len(serious) - len(shown); rest > 0 {
+	if rest := len(prominent) - len(shown); rest > 0 {
 		shown.Add(moreNotices.Newf("… and %d more in the whole report", rest))
 	}
 	return shown

@@ -16,14 +16,14 @@ var (
 	optionIgnored         = notice.Define("option_ignored", notice.Note)
 	dataPlaceholder       = notice.Define("data_placeholder", notice.Note)
 	onePipeline           = notice.Define("one_pipeline", notice.Note)
-	transactionInOnePiece = notice.Define("transaction_in_one_piece", notice.Warning)
+	transactionInOnePiece = notice.DefineProminent("transaction_in_one_piece")
 
 	departures = []notice.Kind{optionIgnored, dataPlaceholder, onePipeline, transactionInOnePiece}
 )
 
 // optionUnused is the warning about an option of the original's output that loadgen goes without.
 // The load is the original's, so it is no departure.
-var optionUnused = notice.Define("option_unused", notice.Warning)
+var optionUnused = notice.DefineProminent("option_unused")
 
 // note adds a notice, unless the translation has it already.
 func (t *Translation) note(kind notice.Kind, format string, args ...any) {

@@ -92,7 +92,7 @@ func (d *Dataset) Remove(ctx context.Context) (warnings notice.List, harm error)
 	defer e.driver.Close()
 	e.rec.Notices = nil
 	e.leaveTarget(ctx)
-	return e.rec.Notices.Serious(), errors.Join(lists.Map(e.rec.Harm, errors.New)...)
+	return e.rec.Notices.Prominent(), errors.Join(lists.Map(e.rec.Harm, errors.New)...)
 }
 
 // others returns the keys that are neither the dataset's nor locks, given all but the locks.

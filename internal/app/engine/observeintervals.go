@@ -13,7 +13,7 @@ import (
 	"slotbench/results"
 )
 
-var intervalsUnwritten = notice.Define("intervals_unwritten", notice.Warning)
+var intervalsUnwritten = notice.DefineProminent("intervals_unwritten")
 
 // flushEvery is the time between two writes to the file of intervals. A run that is killed
 // loses twice as much, and the interval that it was in.

@@ -84,7 +84,7 @@ func (s *Session) Close(ctx context.Context) error {
 	for _, harm := range s.e.rec.Harm {
 		left = errors.Join(left, errors.New(harm))
 	}
-	for _, n := range s.e.rec.Notices.Serious() {
+	for _, n := range s.e.rec.Notices.Prominent() {
 		if !notice.WarnsOfLoss(n) {
 			left = errors.Join(left, errors.New(n.Text))
 		}

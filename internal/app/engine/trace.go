@@ -24,7 +24,7 @@ import (
 // its load.
 const phaseTrace = "trace"
 
-var traceShort = notice.Define("trace_shorter_than_duration", notice.Warning)
+var traceShort = notice.DefineProminent("trace_shorter_than_duration")
 
 // sendTrace replays the trace as one phase.
 func (r *replayed) sendTrace(ctx context.Context, m *measurement, sink request.Sink) (request.Tally, error) {

@@ -24,7 +24,7 @@ import (
 
 // This file brings a target into the state in which a trace begins, and removes the trace's keys.
 
-var keysMissing = notice.Define("replay_keys_missing", notice.Warning)
+var keysMissing = notice.Define("replay_keys_missing", notice.Warning, "hits")
 
 // preload loads the scripts of MONITOR logs, and writes their starting state.
 func (r *replayed) preload(ctx context.Context) error { return r.preloadFor(ctx, r.trace.Options()) }

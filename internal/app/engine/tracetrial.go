@@ -21,8 +21,8 @@ import (
 // starting state. workloads/replay/copies.go describes them.
 
 var (
-	logRepeated = notice.Define("replay_repeated", notice.Warning)
-	logTooLong  = notice.Define("replay_beginning_only", notice.Warning)
+	logRepeated = notice.DefineProminent("replay_repeated")
+	logTooLong  = notice.DefineProminent("replay_beginning_only")
 )
 
 func (r *replayed) peak(ctx context.Context, length time.Duration) (*results.Phase, error) {

@@ -68,7 +68,7 @@ func (o *Options) commandSpec() (*workloads.Spec, error) {
 }
 
 var (
-	keysUnreached = notice.Define("keys_unreached", notice.Warning)
+	keysUnreached = notice.DefineProminent("keys_unreached")
 	keyIsConstant = notice.Define("key_is_constant", notice.Note)
 )
 

@@ -14,10 +14,10 @@ import (
 )
 
 var (
-	coresUneven   = notice.Define("cores_uneven", notice.Warning)
-	coresSiblings = notice.Define("cores_siblings", notice.Warning)
-	coresUnpinned = notice.Define("cores_unpinned", notice.Warning)
-	sessionShared = notice.Define("cores_not_own", notice.Warning)
+	coresUneven   = notice.DefineProminent("cores_uneven")
+	coresSiblings = notice.DefineProminent("cores_siblings")
+	coresUnpinned = notice.DefineProminent("cores_unpinned")
+	sessionShared = notice.Define("cores_not_own", notice.Warning, "capacity")
 )
 
 // setCores chooses the CPUs of the servers and of the load that follow from --cores.

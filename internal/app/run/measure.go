@@ -17,7 +17,7 @@ import (
 	"slotbench/targets"
 )
 
-var sessionProblems = notice.Define("session_problems", notice.Warning)
+var sessionProblems = notice.DefineProminent("session_problems")
 
 // Measure opens the target, carries out the plan, and closes the target. It
 // lists the changes to an attached target in a file in undoFolder, unless that is "".

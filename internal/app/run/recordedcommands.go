@@ -26,7 +26,7 @@ import (
 // This file checks whether a target has the commands of recorded or fitted traffic. It asks
 // with COMMAND, and sends none of them.
 
-var commandsLacking = notice.Define("target_lacks_commands", notice.Warning)
+var commandsLacking = notice.DefineProminent("target_lacks_commands")
 
 // ChooseTarget replaces the default target if the reference server lacks commands of recorded or
 // fitted traffic. It takes the recorded product from PATH, or for a bare log any that has them.

@@ -21,7 +21,7 @@ import (
 
 var (
 	settingsAdopted = notice.Define("recorded_settings_adopted", notice.Note)
-	settingsDiffer  = notice.Define("recorded_settings_differ", notice.Warning)
+	settingsDiffer  = notice.DefineProminent("recorded_settings_differ")
 	settingsUnknown = notice.Define("recorded_settings_unknown", notice.Note)
 	shapeDiffers    = notice.Define("recorded_shape_differs", notice.Note)
 )

@@ -21,7 +21,7 @@ import (
 	"slotbench/workloads"
 )
 
-var settingsIgnored = notice.Define("server_settings_ignored", notice.Warning)
+var settingsIgnored = notice.DefineProminent("server_settings_ignored")
 
 // setWorkload applies the options that change the workload.
 func (s *Setup) setWorkload() error {

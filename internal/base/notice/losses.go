@@ -2,7 +2,7 @@ package notice
 
 import "slices"
 
-// lossCodes holds the warnings that a system may lose, or has lost, data of its users.
+// lossCodes holds the notices that a system may lose, or has lost, data of its users.
 var lossCodes = []Code{
 	"failover_loses_writes",
 	"foreign_keys_evicted",

@@ -10,6 +10,8 @@ var (
 	Latency = slices.Concat(Response, percentiles("service."))
 	// Delivery holds the latencies of messages.
 	Delivery = percentiles("delivery.")
+	// Memory holds the totals of the servers' memory.
+	Memory = []string{"memory", "memory.used"}
 )
 
 func percentiles(prefix string) (names []string) {

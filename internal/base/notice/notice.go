@@ -7,9 +7,13 @@
 //
 // # Adding a notice
 //
-// Call [Define] with a new code, then Record.Notify or [List.Addf]. A released code stays. If a run's
-// warning names metrics, no gate on them can decide, unless results/assess/warnings.go knows a
-// narrower range. What follows from a record's numbers is a rule in that package instead.
+// Call [Define] with a new code, then Record.Notify or [List.Addf]. A released code stays.
+//
+// A gate reads no sentence, so a run's warning must name the metrics that it puts in doubt; internal/lint
+// checks that. No gate on them can then decide, unless results/assess/warnings.go knows a narrower range.
+// What follows from a record's numbers, such as a failed job, is a rule in that package instead. If all
+// metrics hold, the notice is a note. Define it with [DefineProminent] if the user must not miss it.
+//
 // Experiments learn what their runs noticed in results/compare/runs.go.
 // List a warning of lost data in losses.go.
 package notice
@@ -46,13 +50,16 @@ type Notice struct {
 	// Subject tells notices of one code apart, such as those of two nodes or files.
 	Subject string `json:"subject,omitempty"`
 	Text    string `json:"text"`
+	// Prominent is true for a note that reports show next to their warnings.
+	Prominent bool `json:"prominent,omitempty"`
 }
 
 // Kind is what all notices of one code have in common.
 type Kind struct {
-	Code     Code
-	Severity Severity
-	Metrics  []string
+	Code      Code
+	Severity  Severity
+	Metrics   []string
+	Prominent bool // as in Notice
 }
 
 // Define returns a kind of notice.
@@ -60,9 +67,15 @@ func Define(code Code, severity Severity, metrics ...string) Kind {
 	return Kind{Code: code, Severity: severity, Metrics: metrics}
 }
 
+// DefineProminent returns a kind of note that even the shortest report shows. Such a note casts no doubt
+// on any metric, but says what the user may not expect: that keys remain, or that a server has forked.
+func DefineProminent(code Code) Kind {
+	return Kind{Code: code, Severity: Note, Prominent: true}
+}
+
 // New returns a notice of the kind.
 func (k Kind) New(text string) Notice {
-	return Notice{Code: k.Code, Severity: k.Severity, Metrics: k.Metrics, Text: text}
+	return Notice{Code: k.Code, Severity: k.Severity, Metrics: k.Metrics, Text: text, Prominent: k.Prominent}
 }
 
 // Newf is like New, but formats the text.
@@ -79,6 +92,17 @@ func (n Notice) Same(other Notice) bool { return n.Code == other.Code && n.Subje
 
 // Serious reports whether a result may be wrong.
 func (n Notice) Serious() bool { return n.Severity != Note }
+
+// IsProminent reports whether even the shortest report shows the notice.
+func (n Notice) IsProminent() bool { return n.Serious() || n.Prominent }
+
+// rank orders notices, from errors to plain notes.
+func (n Notice) rank() int {
+	if !n.IsProminent() {
+		return len(gravestFirst)
+	}
+	return slices.Index(gravestFirst, n.Severity)
+}
 
 // Affects reports whether the notice applies to a metric.
 func (n Notice) Affects(metric string) bool {
@@ -106,6 +130,9 @@ func (l List) Of(kinds ...Kind) List {
 
 // Serious returns the errors and warnings.
 func (l List) Serious() List { return l.Where(Notice.Serious) }
+
+// Prominent returns the errors, the warnings and the prominent notes.
+func (l List) Prominent() List { return l.Where(Notice.IsProminent) }
 
 // Where returns the notices for which keep is true.
 func (l List) Where(keep func(Notice) bool) (kept List) {
@@ -145,8 +172,6 @@ func Merge(lists ...List) (merged List) {
 			merged = append(merged, n)
 		}
 	}
-	slices.SortStableFunc(merged, func(a, b Notice) int {
-		return cmp.Compare(slices.Index(gravestFirst, a.Severity), slices.Index(gravestFirst, b.Severity))
-	})
+	slices.SortStableFunc(merged, func(a, b Notice) int { return cmp.Compare(a.rank(), b.rank()) })
 	return merged
 }

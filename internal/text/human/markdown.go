@@ -55,12 +55,12 @@ func (d *Document) MarkdownWith(w io.Writer, file func(name string, image Image)
 // markdownWarnings writes the errors and warnings of a chapter that is folded away.
 // Its number tells it from others with the same title.
 func (d *Document) markdownWarnings(out *bytes.Buffer, number int) {
-	serious := notice.Merge(d.Notices).Serious()
-	if len(serious) == 0 {
+	prominent := notice.Merge(d.Notices).Prominent()
+	if len(prominent) == 0 {
 		return
 	}
 	fmt.Fprintf(out, "\n**%d. %s**\n", number, escape(Clean(d.Title)))
-	markdownLines(out, cleanLines(lists.Map(serious, NoticeLine)))
+	markdownLines(out, cleanLines(lists.Map(prominent, NoticeLine)))
 }
 
 // fold writes Markdown that the reader can unfold, unless it is empty.

@@ -24,9 +24,9 @@ func NoticeLine(n notice.Notice) Line {
 // the end, next to the prompt.
 func (d *Document) withNotices(sections []Section, medium Medium) []Section {
 	notices := notice.Merge(d.Notices)
-	serious := notices.Serious()
-	warnings := Section{ID: NoticesID, Lead: lists.Map(serious, NoticeLine)}
-	notes := Section{Role: Detail, Lead: lists.Map(notices[len(serious):], NoticeLine)}
+	prominent := notices.Prominent()
+	warnings := Section{ID: NoticesID, Lead: lists.Map(prominent, NoticeLine)}
+	notes := Section{Role: Detail, Lead: lists.Map(notices[len(prominent):], NoticeLine)}
 	if medium == OnTerminal && !d.WarningsBelowAnswer {
 		return append(sections, filled([]Section{notes, warnings}, medium)...)
 	}

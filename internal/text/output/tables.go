@@ -77,10 +77,10 @@ func (row Cells) Fields() []human.Field {
 	return lists.Map(row, func(c Cell) human.Field { return human.Field{Name: c.Name, Value: c.Text} })
 }
 
-// NoticeCodes returns the codes of errors and warnings as the last field of a summary's
+// NoticeCodes returns the codes of the prominent notices as the last field of a summary's
 // row. A row without that field gets those of its document.
 func NoticeCodes(notices notice.List) human.Field {
-	return human.Field{Name: noticesColumn, Value: strings.Join(notice.Merge(notices).Serious().Codes(), " ")}
+	return human.Field{Name: noticesColumn, Value: strings.Join(notice.Merge(notices).Prominent().Codes(), " ")}
 }
 
 // sheet returns a header with the names of all fields, and the rows below it.

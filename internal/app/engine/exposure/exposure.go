@@ -16,7 +16,7 @@ import (
 	"slotbench/targets"
 )
 
-var slotWillBeOpen = notice.Define("slot_will_be_open", notice.Warning)
+var slotWillBeOpen = notice.DefineProminent("slot_will_be_open")
 
 // Migration is a planned move of slots.
 type Migration struct {

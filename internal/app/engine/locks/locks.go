@@ -14,7 +14,7 @@ import (
 	"slotbench/targets/admin"
 )
 
-var lockNotStored = notice.Define("lock_not_stored", notice.Warning)
+var lockNotStored = notice.DefineProminent("lock_not_stored")
 
 // Locks holds the locks that a run takes on an attached target.
 type Locks struct {

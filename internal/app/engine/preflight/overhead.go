@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	memoryOverhead = notice.Define("memory_overhead", notice.Warning)
-	noEviction     = notice.Define("no_eviction_policy", notice.Warning)
+	memoryOverhead = notice.DefineProminent("memory_overhead")
+	noEviction     = notice.DefineProminent("no_eviction_policy")
 )
 
 // noticedOverhead is the share of --total-memory from which a run says what its empty nodes use.

@@ -29,9 +29,9 @@ import (
 
 var (
 	keysNotRestored = notice.Define("replay_keys_not_restored", notice.Note, "hits")
-	logMissing      = notice.Define("replay_log_missing", notice.Warning)
-	noSubscribers   = notice.Define("replay_without_subscribers", notice.Warning)
-	clientsMixed    = notice.Define("replay_clients_mixed", notice.Warning)
+	logMissing      = notice.Define("replay_log_missing", notice.Warning, "skew", "skew.after")
+	noSubscribers   = notice.Define("replay_without_subscribers", notice.Warning, "cpu")
+	clientsMixed    = notice.DefineProminent("replay_clients_mixed")
 	fewerClients    = notice.Define("replay_fewer_clients", notice.Note)
 )
 

@@ -18,7 +18,7 @@ import (
 	"slotbench/workloads/replay"
 )
 
-var keysUnexplained = notice.Define("replay_keys_unexplained", notice.Warning)
+var keysUnexplained = notice.DefineProminent("replay_keys_unexplained")
 
 // RemoveStrays looks for keys that scripts have named otherwise than in the recording, on a target
 // that was empty, and on which the replay may use any name. It deletes those with a pattern that the

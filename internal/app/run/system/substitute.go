@@ -8,7 +8,7 @@ import (
 )
 
 // OtherProduct is the notice of a local system whose program is not the product that was named.
-var OtherProduct = notice.Define("other_product", notice.Warning)
+var OtherProduct = notice.DefineProminent("other_product")
 
 // Substitute says what was really started if the product's program in PATH is another product.
 // Homebrew and some distributions install Valkey as redis-server.

@@ -6,8 +6,8 @@ import (
 
 // The notices about events that will not go as the user may expect.
 var (
-	planDoubt          = notice.Define("plan_doubt", notice.Warning)
+	planDoubt          = notice.DefineProminent("plan_doubt")
 	noFailoverExpected = notice.Define("no_failover_expected", notice.Warning, "downtime")
 	// EventLate says that an event will begin late, or did.
-	EventLate = notice.Define("event_late", notice.Warning)
+	EventLate = notice.DefineProminent("event_late")
 )
