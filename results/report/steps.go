@@ -71,8 +71,7 @@ func (s step) worstWindow() *results.Window {
 	worst := *slices.MaxFunc(windows, func(a, b *results.Window) int {
 		return cmp.Or(cmp.Compare(orZero(a.P99US), orZero(b.P99US)), cmp.Compare(orZero(a.MaxUS), orZero(b.MaxUS)))
 	})
-	caused := lists.SumOf(s.effects, func(e *results.Event) int64 { return max(orZero(e.During).Errors, orZero(e.Outage).Requests) })
-	worst.Errors = max(caused, orZero(s.own.During).Errors)
+	worst.Errors = max(failedInAny(s.effects), orZero(s.own.During).Errors)
 	return &worst
 }
 
