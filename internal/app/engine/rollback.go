@@ -46,7 +46,7 @@ func (e *engine) tellKeptPrefix() {
 // It works no matter how the run ended. Changes that it can't undo remain in
 // Pending, and are listed in the record.
 func (e *engine) rollBack(ctx context.Context) {
-	if !e.changes.CheckServer(ctx, e.writes()) {
+	if !e.changes.CheckServer(ctx, e.writes(), e.rec.Integrity) {
 		return
 	}
 	e.changes.UndoCommands(ctx)

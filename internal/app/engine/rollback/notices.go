@@ -13,6 +13,7 @@ var (
 	keysOnOldPrimary   = notice.DefineProminent("keys_on_old_primary")
 	serverRestarted    = notice.Define("server_restarted", notice.Warning, "cpu", "memory.key")
 	serverFailedOver   = notice.Define("server_failed_over", notice.Warning, "cpu", "memory.key")
+	serverChanged      = notice.Define("server_changed", notice.Warning, "cpu", "memory.key")
 	serversMixed       = notice.Define("servers_mixed", notice.Warning, slices.Concat(notice.Memory, []string{"cpu", "memory.key"})...)
 	failoverInCleanup  = notice.DefineProminent("failover_in_cleanup")
 	changeKept         = notice.Define("change_kept", notice.Note)

@@ -14,6 +14,9 @@ import (
 	"slotbench/internal/redis/serverinfo"
 
 	"slotbench/internal/base/cleanup"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/human"
+	"slotbench/results"
 	"slotbench/targets"
 )
 
@@ -57,10 +60,9 @@ func (k *Tracker) currentServer(ctx context.Context) (*targets.Identity, targets
 }
 
 // CheckServer reports a change of the server since the run began. It returns false if an
-// unrelated server answers, on which nothing may be rolled back.
-func (k *Tracker) CheckServer(ctx context.Context, wrote bool) (ours bool) {
+// unrelated server answers, on which nothing may be rolled back. readBack is nil if no key was read back.
+func (k *Tracker) CheckServer(ctx context.Context, wrote bool, readBack *results.Integrity) (ours bool) {
 	now, kinship := k.currentServer(ctx)
-	const counters = "the server's counters are those of two processes"
 	switch {
 	case now == nil:
 		return true
@@ -74,13 +76,27 @@ func (k *Tracker) CheckServer(ctx context.Context, wrote bool) (ours bool) {
 				now.Addr, k.server.Addr, k.removalAt(k.server.Addr))
 		}
 	case kinship == targets.RestartedServer:
-		k.report.Notices.Addf(serverRestarted, "the server at %s was restarted or replaced during the run: writes may have been lost without an error, and %s", now.Addr, counters)
+		k.reportChange(serverRestarted, fmt.Sprintf("the server at %s was restarted or replaced during the run", now.Addr), readBack)
 	default:
-		k.report.Notices.Addf(serverFailedOver, "another server took over at %s during the run, as in a failover: writes may have been lost without an error, "+
-			"%s, and the clean-up does not reach the old server", now.Addr, counters)
+		change := fmt.Sprintf("another server took over at %s during the run, as in a failover, and the clean-up does not reach the old one", now.Addr)
+		k.reportChange(serverFailedOver, change, readBack)
 	}
 	k.logServer(now)
 	return true
+}
+
+// reportChange reports that another process answers. That alone loses nothing, so it is a warning of
+// lost data only if the read-back has found some, or if there was none.
+func (k *Tracker) reportChange(ofLoss notice.Kind, change string, readBack *results.Integrity) {
+	const counters = "the server's counters are those of two processes"
+	switch {
+	case readBack == nil || readBack.Keys == 0:
+		k.report.Notices.Addf(ofLoss, "%s: no key was read back, so writes may have been lost without an error; %s", change, counters)
+	case readBack.Lost > 0:
+		k.report.Notices.Addf(ofLoss, "%s: %s lost an acknowledged write; %s", change, human.Counted(readBack.Lost, "key"), counters)
+	default:
+		k.report.Notices.Addf(serverChanged, "%s: the read-back found no lost write; %s", change, counters)
+	}
 }
 
 // reportOtherServer reports that an unrelated server has taken the address of the run's.

@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/slot"
+	"slotbench/results"
 	"slotbench/targets"
 )
 
@@ -62,7 +64,7 @@ func TestServerChanges(t *testing.T) {
 		}
 		k.LogKeys(t.Context())
 		cluster.id = c.afterLoad
-		ours := k.CheckServer(t.Context(), true)
+		ours := k.CheckServer(t.Context(), true, nil)
 		if ours {
 			k.RemoveKeys(t.Context(), func(context.Context) error {
 				cluster.id = c.afterRemoval
@@ -75,6 +77,29 @@ func TestServerChanges(t *testing.T) {
 		}
 		if left := k.pending.Undo.Changes(); c.harm && (left.Prefix == "" || left.Standalone.RunID != first.RunID) {
 			t.Errorf("the log holds %+v, want the keys on the first server", left)
+		}
+	}
+}
+
+func TestATakeoverIsLostDataOnlyIfTheReadBackSaysSo(t *testing.T) {
+	for want, c := range map[string]struct {
+		readBack *results.Integrity
+		isLoss   bool
+	}{
+		"the read-back found no lost write": {&results.Integrity{Keys: 100}, false},
+		"3 keys lost an acknowledged write": {&results.Integrity{Keys: 100, Lost: 3}, true},
+		"no key was read back":              {nil, true},
+		"writes may have been lost":         {&results.Integrity{}, true},
+	} {
+		cluster := &replaceable{id: server("a", "1", "x")}
+		k := NewTracker(targetstate.Target{Cluster: cluster}, &Pending{}, nil, "slotbench:1:")
+		if err := k.LogServers(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		cluster.id = server("a", "2", "y", "x")
+		k.CheckServer(t.Context(), true, c.readBack)
+		if got := k.report.Notices; len(got) != 1 || !strings.Contains(got[0].Text, want) || notice.WarnsOfLoss(got[0]) != c.isLoss {
+			t.Errorf("got %+v, want %q, as a warning of lost data: %t", got, want, c.isLoss)
 		}
 	}
 }

@@ -44,8 +44,8 @@ func (h *History) OutageWarnings(measured, end time.Time) (warnings notice.List)
 	return warnings
 }
 
-// describeEnd describes how a node's outage ended, and whether its keys were
-// lost.
+// describeEnd describes how a node's outage ended. Only the read-back tells whether keys were lost:
+// behind a proxy, the process that answers again may be a replica that has them all.
 func describeEnd(s *watch.Outage, end time.Time) string {
 	v, after := &s.Survey, func(at time.Time) float64 { return at.Sub(s.Begun).Seconds() }
 	back := fmt.Sprintf("the node was not back %.3g s later", after(end))
@@ -55,11 +55,8 @@ func describeEnd(s *watch.Outage, end time.Time) string {
 			back += ", as a " + v.ReturnedAs
 		}
 	}
-	switch {
-	case v.Successor != "":
+	if v.Successor != "" {
 		return fmt.Sprintf("%s took its slots over within %.3g s; %s", v.Successor, after(v.Promoted), back)
-	case s.ProcessEnded:
-		return back + ": the data that it held only in memory is lost"
 	}
 	return back
 }
