@@ -19,7 +19,7 @@ import (
 // pair is an existing primary a:1 with a second server b:1, under Sentinel.
 type pair struct {
 	targets.Cluster
-	roles string // of both: p for a primary, r for a replica, and - if it does not answer
+	roles string // of both: p for a primary, r for a replica, ! if it refuses the password, and - if it does not answer
 }
 
 func (c *pair) Topology(context.Context) (*slot.Topology, error) {
@@ -32,7 +32,7 @@ func (c *pair) RollCall(context.Context, ...slot.Node) (members []nodes.Member) 
 	for i, role := range c.roles {
 		if role != '-' {
 			server := nodes.Replica{Node: slot.Node{Host: "ab"[i : i+1], Port: 1}}
-			members = append(members, nodes.Member{Replica: server, Primary: role == 'p', Up: true})
+			members = append(members, nodes.Member{Replica: server, Primary: role == 'p', Up: true, Refused: role == '!'})
 		}
 	}
 	return members
@@ -55,7 +55,7 @@ func afterAProgram(t *testing.T, roles string) *Runner {
 }
 
 func TestTwoPrimariesAreNoCalm(t *testing.T) {
-	for roles, want := range map[string]string{"pr": "", "p-": "", "pp": "b:1 is still a primary, beside a:1"} {
+	for roles, want := range map[string]string{"pr": "", "p-": "", "p!": "", "pp": "b:1 is still a primary, beside a:1"} {
 		if got := afterAProgram(t, roles).unrestOfServers(t.Context(), true).why; got != want {
 			t.Errorf("%s: got %q, want %q", roles, got, want)
 		}
@@ -66,6 +66,7 @@ func TestTheReportSaysWhatProgramsHaveLeft(t *testing.T) {
 	for roles, want := range map[string]string{
 		"pr": "keeps running. Left to do: step 2, which did not run",
 		"pp": "a:1 and b:1 are both primaries",
+		"!!": "keeps running. Left to do: step 2",
 		"-p": "still down: a:1. Left to do: step 2",
 	} {
 		if got := afterAProgram(t, roles).timeline.LeftByPrograms(t.Context()).Texts(); !strings.Contains(got[0], want) {

@@ -14,7 +14,8 @@ import (
 // variables of programs, and the account of what they have done.
 type RollCall struct {
 	At      time.Time      // zero: none was taken
-	Members []nodes.Member // those that answered
+	Members []nodes.Member // those that told their roles
+	Refused []nodes.Member // those that answered with an error
 }
 
 // CallRoll asks all servers for their roles, and also those that answered some earlier calls.
@@ -26,17 +27,25 @@ func (n *Nodes) CallRoll(ctx context.Context, earlier ...RollCall) RollCall {
 	}
 	var known []slot.Node
 	for _, e := range earlier {
-		known = append(known, lists.Map(e.Members, func(m nodes.Member) slot.Node { return m.Node })...)
+		for _, m := range e.Members {
+			known = append(known, m.Names()...)
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, AskAwayLimit)
 	defer cancel()
-	call.Members = cluster.RollCall(ctx, known...)
+	for _, m := range cluster.RollCall(ctx, known...) {
+		if m.Refused {
+			call.Refused = append(call.Refused, m)
+		} else {
+			call.Members = append(call.Members, m)
+		}
+	}
 	return call
 }
 
 // Member returns the answer of the server with an address, or nil.
 func (c RollCall) Member(addr string) *nodes.Member {
-	return lists.Find(c.Members, func(m *nodes.Member) bool { return m.Addr() == addr })
+	return lists.Find(c.Members, func(m *nodes.Member) bool { return m.HasAddr(addr) })
 }
 
 // Primaries returns the servers that called themselves primaries.
@@ -51,11 +60,16 @@ func (c RollCall) Replicas() []nodes.Member {
 
 // Missing returns the addresses of the servers that answered an earlier call, but not this one.
 func (c RollCall) Missing(earlier ...RollCall) (addrs []string) {
+	accounted := slices.Concat(c.Members, c.Refused)
 	for _, e := range earlier {
 		for _, m := range e.Members {
-			if c.Member(m.Addr()) == nil && !slices.Contains(addrs, m.Addr()) {
+			sharesAddr := func(other nodes.Member) bool {
+				return slices.ContainsFunc(m.Names(), func(name slot.Node) bool { return other.HasAddr(name.Addr()) })
+			}
+			if !slices.ContainsFunc(accounted, sharesAddr) {
 				addrs = append(addrs, m.Addr())
 			}
+			accounted = append(accounted, m)
 		}
 	}
 	return addrs
