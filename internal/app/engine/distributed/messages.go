@@ -18,7 +18,7 @@ import (
 // Protocol is the version of all that a coordinator and its agents send each other. Builds
 // from source may have no version of their own, so raise it with any change to these messages,
 // to the states within them, to those of package agentrpc, or to agents.Order.
-const Protocol = 10
+const Protocol = 11
 
 // order tells the agents what to do in a phase.
 type order struct {

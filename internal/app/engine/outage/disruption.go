@@ -21,7 +21,16 @@ type Disruption struct {
 	Failed      int64
 	Unanswered  int64 // number of failed requests that no server answered
 	Kinds       map[string]int64
+
+	// Chain is the longest series of gaps through which the same request has waited. It is zero if
+	// none has waited through several. See Chained.
+	Chain Span
 }
+
+// Span is a period on the load driver's clock.
+type Span struct{ From, Until int64 }
+
+func (s Span) nanos() int64 { return s.Until - s.From }
 
 // Nanos returns how long the slots were unavailable. If only individual slots
 // failed, it returns the longest outage of any one slot.
@@ -60,6 +69,23 @@ func (s *Disruption) ended() int64 {
 func (s Disruption) WhileFailing() Disruption {
 	s.From = max(s.From, s.First)
 	s.Until = max(s.From, min(s.Until, s.Last))
+	return s
+}
+
+// Chained returns the disruption with its gap extended until the requests that waited in it were
+// served. A primary that thaws answers a few requests before it learns that it was replaced, which ends
+// the gap. The others are redirected, and go on waiting if its successor has stalled too.
+//
+// A command that blocks by itself also waits through several gaps, so this is not for a load that has any.
+func (s Disruption) Chained() Disruption {
+	switch overlaps := s.Chain.From < s.Until && s.From < s.Chain.Until; {
+	case overlaps:
+		s.From = min(s.From, s.Chain.From)
+		s.Until = max(s.Until, s.Chain.Until)
+	case s.Chain.nanos() > s.Nanos() && !s.Unfinished:
+		s.From = s.Chain.From
+		s.Until = s.Chain.Until
+	}
 	return s
 }
 
@@ -136,6 +162,9 @@ func (s Disruption) with(other Disruption) Disruption {
 	case s.Until == 0 || other.Until-other.From > s.Until-s.From:
 		both.From, both.Until = other.From, other.Until
 		both.Unfinished = other.Unfinished
+	}
+	if other.Chain.nanos() > s.Chain.nanos() {
+		both.Chain = other.Chain
 	}
 	both.SlotNanos = max(s.SlotNanos, other.SlotNanos)
 	switch {

@@ -121,3 +121,29 @@ func TestReadsHideNoRefusedWrites(t *testing.T) {
 		t.Errorf("got %+v, want 50 failures while reads were served", d)
 	}
 }
+
+// TestAnOutageEndsWhenItsRequestsAreServed freezes a node from 1 s to 5 s. It then answers one request,
+// and the next answer comes at some later time.
+func TestAnOutageEndsWhenItsRequestsAreServed(t *testing.T) {
+	for name, c := range map[string]struct {
+		servesUntil, due, done int64 // the last two are of the request that ends the second silence
+		wantUntil              int64
+	}{
+		"the successor has stalled too":   {servesUntil: 5000, due: 1010, done: 6200, wantUntil: 6200},
+		"it stalls for longer":            {servesUntil: 5000, due: 1010, done: 9900, wantUntil: 9900},
+		"a short delay":                   {servesUntil: 5000, due: 1010, done: 5400, wantUntil: 5000},
+		"a new request meets a new stall": {servesUntil: 5000, due: 5010, done: 6200, wantUntil: 5000},
+		"a backlog meets a later stall":   {servesUntil: 7000, due: 1010, done: 8200, wantUntil: 5000},
+	} {
+		w, record := oneNode()
+		record(0, request.OK, 999, 0, 999, 1000)
+		for at := int64(5000); at <= c.servesUntil; at += 10 {
+			record(0, request.OK, 1000, 0, 1000, at)
+		}
+		record(0, request.OK, c.due, 0, c.servesUntil, c.done)
+		seen, _ := w.Parts(10_000 * ms)[0].Within(0, 10_000*ms)
+		if got := seen.Chained(); got.From != 1000*ms || got.Until != c.wantUntil*ms {
+			t.Errorf("%s: got an outage from %d to %d ms, want 1000 to %d", name, got.From/ms, got.Until/ms, c.wantUntil)
+		}
+	}
+}

@@ -52,8 +52,8 @@ const (
 	maxKinds = 16
 )
 
-// readOnlyError is the answer to a write of a primary that has become a replica.
-const readOnlyError = "READONLY"
+// ReadOnlyError is the answer to a write of a primary that has become a replica.
+const ReadOnlyError = "READONLY"
 
 // Witness is a sink for requests that detects when slots fail and recover.
 // Record takes no lock. The methods that read the Health of parts may be called
@@ -184,7 +184,7 @@ func unserved(r *request.Request) string {
 			return cmp.Or(r.Err, r.Status.String())
 		}
 		switch r.Err {
-		case "CLUSTERDOWN", "MASTERDOWN", "LOADING", readOnlyError, "MOVED", "NOREPLICAS", request.ClassUnreplicated:
+		case "CLUSTERDOWN", "MASTERDOWN", "LOADING", ReadOnlyError, "MOVED", "NOREPLICAS", request.ClassUnreplicated:
 			return r.Err
 		}
 	}

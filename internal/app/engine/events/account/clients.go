@@ -69,6 +69,9 @@ func (f *filler) fillClients(s *watch.Period, event *results.Event) {
 		part := f.Clients[i]
 		seen, found := part.Within(from, to)
 		spacing := float64(part.Spacing) / 1e9
+		if i == own && !f.Blocks {
+			seen = seen.Chained()
+		}
 		if i == own && f.isOwnWait(s, seen) {
 			seen, found = outage.Disruption{}, false
 		}
