@@ -140,7 +140,8 @@ func (c *core) dialFailed(k *conn, cause, detail string, now int64) {
 		return
 	}
 	c.detour(n, now)
-	if n.downFor(now) >= int64(NodeFailAfter) {
+	givesUp := c.failsAtLogin && request.RefusesLogin(cause)
+	if givesUp || n.downFor(now) >= int64(NodeFailAfter) {
 		c.failWaiting(n, now)
 	} else if k.inFlight() > 0 {
 		c.tryDial(k, now)

@@ -322,6 +322,29 @@ func TestGreeting(t *testing.T) {
 	}
 }
 
+// The server refuses the first login only.
+func TestARefusedLoginFailsRequestsOnlyIfTheLoadAsksForThat(t *testing.T) {
+	for failsAtLogin, want := range map[bool]request.Status{false: request.OK, true: request.Failed} {
+		s := newSim(t, 1, false, Options{})
+		s.core.greeting = target{connection: endpoint.Connection{Password: "pw"}}.greeter(0)
+		hasRefused := false
+		s.serve = func(*conn, []string) (string, int64) {
+			if hasRefused {
+				return "+OK\r\n", s.now + milli
+			}
+			hasRefused = true
+			return "-WRONGPASS invalid username-password pair\r\n", s.now + milli
+		}
+		load := closedLoad(1, 1, 1)
+		load.FailsAtLogin = failsAtLogin
+		s.begin(load)
+		s.run()
+		if r := s.ended[0]; r.Status != want || r.Unreached() != failsAtLogin {
+			t.Errorf("FailsAtLogin %t: got %+v, want the status %s", failsAtLogin, r.Outcome, want)
+		}
+	}
+}
+
 func TestGarbageEndsTheConnection(t *testing.T) {
 	s := newSim(t, 1, false, Options{})
 	bad := true

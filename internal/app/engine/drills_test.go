@@ -208,7 +208,7 @@ func TestThePauseOfAFailoverIsDowntime(t *testing.T) {
 				case r.Write && !mayWrite:
 					return "NOPERM"
 				case r.Write && cluster.holds.Load():
-					return "READONLY"
+					return "NOREPLICAS"
 				}
 				return ""
 			}

@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/results/assess"
 	"slotbench/targets/nodes"
+	"slotbench/workloads"
 )
 
 // withProgram returns the plan of a run with one program, whose effect follows it after a second.
@@ -29,9 +30,9 @@ func withProgram(t *testing.T, c *fake.Cluster, effect func()) *Plan {
 	return plan
 }
 
-// The load's requests are served throughout, as if it only read. The probe's writes to node 1 are not.
+// The load's requests are served throughout, as if it wrote rarely. The probe's writes to node 1 are not.
 func TestWritesThatAProgramBlocksAreDowntime(t *testing.T) {
-	for refusal, want := range map[string]float64{"READONLY": 4, "OOM": 0} {
+	for refusal, want := range map[string]float64{"NOREPLICAS": 4, "OOM": 0, "READONLY": 0} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := fake.NewCluster(3, true)
 			var holds atomic.Bool
@@ -45,13 +46,7 @@ func TestWritesThatAProgramBlocksAreDowntime(t *testing.T) {
 				}
 				return ""
 			}
-			newDriver := plan.Hooks.NewDriver
-			plan.Hooks.NewDriver = func(topology *slot.Topology, role Role) (request.Driver, error) {
-				if role == RolePause {
-					return &fake.Driver{Cluster: cluster, Service: time.Microsecond, Fail: refuse}, nil
-				}
-				return newDriver(topology, role)
-			}
+			failProbes(plan, cluster, refuse)
 			rec := mustRun(t, t.Context(), plan)
 			downtime, pause := assess.Run(rec).Figure("downtime"), assess.Run(rec).Figure("pause")
 			if downtime.Known != (want > 0) || math.Abs(downtime.Value-want) > 0.15 || math.Abs(pause.Value/1e3-want) > 0.25 {
@@ -63,6 +58,64 @@ func TestWritesThatAProgramBlocksAreDowntime(t *testing.T) {
 			time.Sleep(4 * time.Second) // for the timer
 		})
 	}
+}
+
+// failProbes lets fail decide the errors of the probes' requests.
+func failProbes(plan *Plan, cluster *fake.Cluster, fail func(*request.Request) string) {
+	newDriver := plan.Hooks.NewDriver
+	plan.Hooks.NewDriver = func(topology *slot.Topology, role Role) (request.Driver, error) {
+		if role == RolePause {
+			return &fake.Driver{Cluster: cluster, Service: time.Microsecond, Fail: fail}, nil
+		}
+		return newDriver(topology, role)
+	}
+}
+
+// From the program's effect on, the servers answer the load, and turn the probe away.
+func TestARefusedProbeIsNoOutage(t *testing.T) {
+	for refusal, wantProblem := range map[string]bool{"READONLY": false, "WRONGPASS": true} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := fake.NewCluster(3, true)
+			var refuses atomic.Bool
+			plan := withProgram(t, cluster, func() { refuses.Store(true) })
+			failProbes(plan, cluster, func(r *request.Request) string {
+				if !refuses.Load() || !r.Write {
+					return ""
+				}
+				if request.RefusesLogin(refusal) {
+					r.Node = -1
+				}
+				return refusal
+			})
+			rec := mustRun(t, t.Context(), plan)
+			if len(rec.Events) != 1 || rec.Totals.Seconds > 6 {
+				t.Errorf("%s: the load took %g s, want it to end 3 s after the program; the events are %+v", refusal, rec.Totals.Seconds, rec.Events)
+			}
+			if hasMeasured := rec.Events[0].ProbedSlots > 0; hasMeasured == wantProblem {
+				t.Errorf("%s: %d slots count as probed", refusal, rec.Events[0].ProbedSlots)
+			}
+		})
+	}
+}
+
+func TestAProgramGetsNoProbeBesideALoadThatOnlyReads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := fake.NewCluster(3, true)
+		plan := withProgram(t, cluster, func() {})
+		spec := plan.Workload.Spec()
+		var err error
+		if plan.Workload, err = spec.Compile(workloads.Options{Ratio: "0:1"}); err != nil {
+			t.Fatal(err)
+		}
+		var probes atomic.Int64
+		failProbes(plan, cluster, func(*request.Request) string {
+			probes.Add(1)
+			return ""
+		})
+		if mustRun(t, t.Context(), plan); probes.Load() > 0 {
+			t.Errorf("a probe has sent %d requests", probes.Load())
+		}
+	})
 }
 
 // As with BLPOP, the load waits for a while, though the servers would answer.

@@ -122,6 +122,16 @@ func (o *Outcome) Redirected() bool { return o.Moved|o.Ask|o.TryAgain != 0 }
 // Unreached reports whether the request failed because no server received it.
 func (o *Outcome) Unreached() bool { return o.Status == Failed && o.Node < 0 && o.BytesIn == 0 }
 
+// RefusesLogin reports whether an error of this class, in reply to the greeting of a new connection,
+// turns that client away. The server may go on serving those that are connected.
+func RefusesLogin(class string) bool {
+	switch class {
+	case "WRONGPASS", "NOAUTH", "NOPERM", "DENIED", "ERR": // ERR: it has no password any more, or too many clients
+		return true
+	}
+	return false
+}
+
 // ResponseNanos returns the time from when the request was due until it ended.
 func (r *Request) ResponseNanos() int64 { return r.Done - r.Due }
 
@@ -210,6 +220,9 @@ type Load struct {
 	// Recorded says that each source is a RecordedSource, and gets a worker of its own.
 	// Connections must be the number of streams. Only the wire driver follows it.
 	Recorded bool
+	// FailsAtLogin makes requests fail as soon as their node refuses a login. Otherwise they wait for
+	// further attempts, which looks like a slow server. Only the wire driver follows it.
+	FailsAtLogin bool
 	// StreamSpec describes the streams so that another process can make the same
 	// ones. Drivers that send a load from other processes need it. It is nil if
 	// only this process can make the streams.

@@ -10,8 +10,8 @@ import (
 type Demand interface {
 	// preloadRequests returns the number of requests before the load.
 	preloadRequests(r *Run) int64
-	// writes reports whether the run may change a key, and names returns those keys.
-	writes(ctx context.Context, r *Run) bool
+	// writes reports whether the load, with or without its preload, may change a key. names returns those keys.
+	writes(ctx context.Context, r *Run, withPreload bool) bool
 	names(s *Statement) keyNames
 	// objects returns the objects that the run creates. varies is true if a name has a
 	// placeholder, so that there may be others.

@@ -43,10 +43,12 @@ type Need struct {
 type Statement struct {
 	// Writes is false if the run changes no key. It then takes no lock on its prefix,
 	// and has nothing to remove.
-	Writes  bool
-	Objects []Object // what it creates or replaces besides keys
-	Memory  *Memory
-	Writers *writers.Guard // looks for other clients' writes; nil if no event needs that
+	Writes bool
+	// LoadWrites is Writes without the preload.
+	LoadWrites bool
+	Objects    []Object // what it creates or replaces besides keys
+	Memory     *Memory
+	Writers    *writers.Guard // looks for other clients' writes; nil if no event needs that
 	// Exposure says what its migrations mean for other clients.
 	Exposure exposure.Exposure
 	// PerSec limits the commands outside the load: checks, preload, read-back and
@@ -84,7 +86,9 @@ func (r *Run) State(ctx context.Context) (*Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Statement{run: r, Notices: notes, Writes: r.Demand.writes(ctx, r), others: r.Earlier.others(ctx, r.Target)}
+	s := &Statement{run: r, Notices: notes, others: r.Earlier.others(ctx, r.Target)}
+	s.LoadWrites = r.Demand.writes(ctx, r, false)
+	s.Writes = s.LoadWrites || (r.preloads() && r.Demand.writes(ctx, r, true))
 	if err := s.checkRole(); err != nil {
 		return nil, err
 	}
@@ -204,7 +208,7 @@ func (s *Statement) refusalText() string {
 	return text.String()
 }
 
-func (OfWorkload) writes(ctx context.Context, r *Run) bool {
+func (OfWorkload) writes(ctx context.Context, r *Run, withPreload bool) bool {
 	w := r.Workload
 	if r.FillMisses || len(w.Spec().Consumers) > 0 {
 		return true
@@ -213,13 +217,13 @@ func (OfWorkload) writes(ctx context.Context, r *Run) bool {
 	// --ratio 0:1 leaves a SET that is never sent. A command without a weight may have clients of its own.
 	isWrite := func(op workloads.Operation) bool { return op.Write && (op.Weight > 0 || w.HasCommands()) }
 	loadWrites := slices.ContainsFunc(ops[:len(ops)-1], isWrite) // the last is the preload
-	if !loadWrites && !r.preloads() {
+	if !loadWrites && !withPreload {
 		return false
 	}
 	if !w.HasCommands() || len(w.Reach().Doubts) > 0 {
 		return true
 	}
-	return slices.ContainsFunc(examples(w, 1, r.preloads()), func(frame []byte) bool {
+	return slices.ContainsFunc(examples(w, 1, withPreload), func(frame []byte) bool {
 		return slices.ContainsFunc(resp.SplitCommands(frame), func(words [][]byte) bool { return r.changesKeys(ctx, words) })
 	})
 }

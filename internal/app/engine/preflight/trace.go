@@ -16,7 +16,7 @@ type OfTrace struct{ Options replay.Options }
 
 func (d OfTrace) preloadRequests(*Run) int64 { return d.Options.Restored() }
 
-func (d OfTrace) writes(context.Context, *Run) bool { return !d.Options.ReadOnly }
+func (d OfTrace) writes(context.Context, *Run, bool) bool { return !d.Options.ReadOnly }
 
 func (d OfTrace) names(*Statement) keyNames { return keyNames{each: replay.New(d.Options).EachWritten} }
 

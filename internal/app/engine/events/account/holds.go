@@ -30,8 +30,9 @@ func (f *filler) heldWrites() (all []hold) {
 	if f.Origin.IsZero() {
 		return nil
 	}
+	loadWasRefused := f.Measurement.Result.Totals.ErrorKinds[outage.ReadOnlyError] > 0
 	for _, s := range f.Steps {
-		for _, h := range s.Probe.Holds() {
+		for _, h := range s.Probe.Holds(loadWasRefused) {
 			all = append(all, hold{
 				slot: h.Slot, from: f.onClock(h.From), until: f.onClock(h.Until), failed: h.Failed, unfinished: h.Unfinished,
 				resolutionSeconds: s.Probe.Result().ResolutionMillis / 1e3,
