@@ -3,16 +3,19 @@ package targets
 import (
 	"slices"
 	"time"
+
+	"slotbench/internal/redis/slot"
 )
 
 // Identity says which server answered for a standalone target. Ids that the server does not
 // report are empty.
 type Identity struct {
-	Addr           string    `json:"addr"` // to which the client connected; a host name is resolved
-	RunID          string    `json:"run_id,omitempty"`
-	ReplicationIDs []string  `json:"replication_ids,omitempty"` // the present id, and the one before a promotion
-	Seen           time.Time `json:"seen"`
-	Started        time.Time `json:"-"` // zero if unknown
+	Addr           string      `json:"addr"` // to which the client connected; a host name is resolved
+	RunID          string      `json:"run_id,omitempty"`
+	ReplicationIDs []string    `json:"replication_ids,omitempty"` // the present id, and the one before a promotion
+	Seen           time.Time   `json:"seen"`
+	Started        time.Time   `json:"-"` // zero if unknown
+	Replicas       []slot.Node `json:"-"` // those that it listed
 }
 
 // Kinship is the relation of a server to one that answered earlier.

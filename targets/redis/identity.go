@@ -25,6 +25,7 @@ func (c *cluster) Identify(ctx context.Context) (targets.Identity, error) {
 		return id, err
 	}
 	id.RunID = info["run_id"]
+	id.Replicas = info.Replicas()
 	for _, field := range []string{"master_replid", "master_replid2"} {
 		if strings.Trim(info[field], "0") != "" {
 			id.ReplicationIDs = append(id.ReplicationIDs, info[field])

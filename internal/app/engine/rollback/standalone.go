@@ -11,13 +11,15 @@ import (
 	"net"
 	"slices"
 
-	"slotbench/internal/redis/serverinfo"
-
 	"slotbench/internal/base/cleanup"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/serverinfo"
+	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // identify returns the identity of an attached standalone server, or nil.
@@ -53,10 +55,27 @@ func (k *Tracker) currentServer(ctx context.Context) (*targets.Identity, targets
 		return nil, targets.SameServer
 	}
 	kinship := now.KinshipTo(*k.server)
-	if kinship == targets.OtherServer && now.Addr != k.server.Addr { // the target follows a name only to a promoted replica
+	followedName := now.Addr != k.server.Addr // the target follows a name only to a promoted replica
+	if kinship == targets.OtherServer && (followedName || k.isFormerReplica(ctx, now)) {
 		kinship = targets.ReplicaServer
 	}
 	return now, kinship
+}
+
+// isFormerReplica reports whether a primary also answers at the address of one of the logged server's
+// replicas. A promoted Dragonfly forgets its old replication id, so nothing else shows where it came from.
+func (k *Tracker) isFormerReplica(ctx context.Context, primary *targets.Identity) bool {
+	cluster, can := k.target.Cluster.(nodes.RollCaller)
+	replicas := lists.Where(k.server.Replicas, func(replica slot.Node) bool { return replica.Addr() != primary.Addr })
+	if !can || len(replicas) == 0 {
+		return false
+	}
+	ctx, cancel := cleanup.Within(ctx, askLimit)
+	defer cancel()
+	return slices.ContainsFunc(cluster.RollCall(ctx, replicas...), func(m nodes.Member) bool {
+		wasReplica := slices.ContainsFunc(replicas, func(replica slot.Node) bool { return m.HasAddr(replica.Addr()) })
+		return wasReplica && slices.Contains(primary.ReplicationIDs, m.ReplicationID)
+	})
 }
 
 // CheckServer reports a change of the server since the run began. It returns false if an
@@ -106,8 +125,12 @@ func (k *Tracker) reportOtherServer(now *targets.Identity, wrote bool) {
 		k.report.Notices.Addf(serversMixed, "%s: the results mix two servers", text)
 		return
 	}
-	k.harmf("%s: the run may have written or overwritten keys under %q there, and its keys remain on the first server (run_id %s); "+
-		"nothing was removed from either", text, k.prefix, k.server.RunID)
+	first := "the first server"
+	if k.server.RunID != "" {
+		first += " (run_id " + k.server.RunID + ")"
+	}
+	k.harmf("%s: the run may have written or overwritten keys under %q there, and its keys remain on %s; "+
+		"nothing was removed from either", text, k.prefix, first)
 	if k.forgetKeys != nil {
 		k.forgetKeys()
 		k.forgetKeys = k.pending.add(fmt.Sprintf("keys under the prefix %q remain on two servers that answered at %s; "+

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
+	"slotbench/targets/nodes"
 )
 
 // replaceable is a standalone target whose server the test replaces.
@@ -100,6 +101,43 @@ func TestATakeoverIsLostDataOnlyIfTheReadBackSaysSo(t *testing.T) {
 		k.CheckServer(t.Context(), true, c.readBack)
 		if got := k.report.Notices; len(got) != 1 || !strings.Contains(got[0].Text, want) || notice.WarnsOfLoss(got[0]) != c.isLoss {
 			t.Errorf("got %+v, want %q, as a warning of lost data: %t", got, want, c.isLoss)
+		}
+	}
+}
+
+// proxied is a replaceable target whose former replica b:1 gives some answer to a roll call.
+type proxied struct {
+	*replaceable
+	replica nodes.Member
+}
+
+func (c proxied) RollCall(context.Context, ...slot.Node) []nodes.Member {
+	return []nodes.Member{c.replica}
+}
+
+// As on Dragonfly, the servers have no run_id, and the new one has no id in common with the first.
+func TestAPromotedReplicaIsFoundAtItsOwnAddress(t *testing.T) {
+	replica := nodes.Replica{Node: slot.Node{Host: "b", Port: 1}}
+	stranger := nodes.Replica{Node: slot.Node{Host: "c", Port: 1}}
+	for name, c := range map[string]struct {
+		answer nodes.Member
+		ours   bool
+	}{
+		"it has the new id":      {nodes.Member{Replica: replica, Primary: true, ReplicationID: "y"}, true},
+		"it has another id":      {nodes.Member{Replica: replica, Primary: true, ReplicationID: "z"}, false},
+		"it is still a replica":  {nodes.Member{Replica: replica}, false},
+		"only a stranger has it": {nodes.Member{Replica: stranger, Primary: true, ReplicationID: "y"}, false},
+	} {
+		cluster := proxied{&replaceable{id: server("a", "", "x")}, c.answer}
+		cluster.id.Seen = cluster.id.Seen.AddDate(1, 0, 0)
+		cluster.id.Replicas = []slot.Node{replica.Node}
+		k := NewTracker(targetstate.Target{Cluster: cluster}, &Pending{}, nil, "slotbench:1:")
+		if err := k.LogServers(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		cluster.id = server("a", "", "y")
+		if ours := k.CheckServer(t.Context(), true, nil); ours != c.ours {
+			t.Errorf("%s: the run cleans up there: %t, want %t", name, ours, c.ours)
 		}
 	}
 }
