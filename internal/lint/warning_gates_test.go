@@ -19,7 +19,7 @@ import (
 // soundRun returns a valid run that has a value of every metric.
 func soundRun() *results.Record {
 	latency := func(us float64) results.Latency {
-		return results.Latency{Count: 1000, Min: us, Mean: us, P50: us, P90: us, P95: us, P99: us, P999: us, P9999: us, Max: us}
+		return results.Latency{Count: 100_000, Min: us, Mean: us, P50: us, P90: us, P95: us, P99: us, P999: us, P9999: us, Max: us}
 	}
 	return &results.Record{
 		Verdict: results.Verdict{Status: results.Valid},
@@ -64,7 +64,7 @@ var evidence = map[notice.Code]func(*results.Record){
 	},
 	"closed_loop_stalled": func(r *results.Record) {
 		h := hdrhistogram.New(1, results.MaxNanos, 3)
-		_ = h.RecordValue(100e6)
+		_ = h.RecordValues(100e6, 100)
 		text, _ := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase)
 		r.Pacing, r.Totals.AtSaturation = nil, true
 		r.Totals.Response.Max, r.Totals.ResponseHDR = 100e3, string(text)
