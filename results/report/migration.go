@@ -200,7 +200,7 @@ func timeText(m *results.Migration) string {
 }
 
 // tookText returns the duration of an event. That of a migration is its migration time, without
-// loadgen's checks and further moves.
+// the checks before and after it, and without further moves.
 func tookText(rec *results.Record, e results.Event) string {
 	if m := assess.MigrationOf(rec, e); m != nil && m.Error == "" {
 		return timeText(m)

@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -84,6 +85,30 @@ func TestRoundTripsOfADistantSlot(t *testing.T) {
 	moved, err = n.Migrate(testkit.Context(t), []targets.Move{{Slot: 3300, From: 1}}, how)
 	if err != nil || moved[0].Batch != how.Batch {
 		t.Errorf("with a chosen batch: %+v, %v", moved, err)
+	}
+}
+
+func TestRoundTripsIncludeTheChecksBetweenGroups(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	n, _ := realCluster(t, peer.Redis7, "0-5000", "5001-16383")
+	var meter *Meter
+	var opened, handedOver []int // the meter's round trips at those moments
+	how := targets.Migration{
+		Admit: func(ctx context.Context, _ []targets.Move) error {
+			meter = meterOf(ctx)
+			meter.fastest = time.Nanosecond // so the time on the network is their number
+			return nil
+		},
+		Begin: func(targets.Move) { opened = append(opened, meter.waits) },
+		End:   func(targets.Moved) { handedOver = append(handedOver, meter.waits) },
+	}
+	moved, err := n.Migrate(testkit.Context(t), []targets.Move{{Slot: 3300, To: 1}, {Slot: 6000, From: 1}}, how)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := moved[0].RoundTrips+moved[1].RoundTrips, handedOver[1]-opened[0]; int(got) != want {
+		t.Errorf("the two groups have %d round trips, want all %d from the first opening to the last handover", got, want)
 	}
 }
 

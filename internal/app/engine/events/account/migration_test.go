@@ -5,17 +5,22 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/app/engine/events/plan"
 	"slotbench/internal/app/engine/pauses"
 	"slotbench/results"
 	"slotbench/targets"
 )
 
-func TestMigrationTimeLeavesOutChecks(t *testing.T) {
+func TestMigrationTime(t *testing.T) {
 	at := func(second int64) targets.Moved {
 		return targets.Moved{Started: time.Unix(second, 0), Took: 5 * time.Second, Checking: 2 * time.Second}
 	}
-	if got := withoutChecks([]targets.Moved{at(20), at(10), at(10), at(21)}); got != 7*time.Second {
-		t.Errorf("got %v, want 3 s for the group and 4 s for the two that overlap", got)
+	passes := [][]targets.Moved{{at(20), at(10), at(10), at(21)}}
+	if got := passSeconds(&StepFacts{Step: &plan.Step{MovesBy: targets.Atomic}}, passes); got != 7 {
+		t.Errorf("atomic: got %v s, want 3 s for the group and 4 s for the two that overlap", got)
+	}
+	if got := passSeconds(&StepFacts{Step: &plan.Step{MovesBy: targets.KeyByKey}}, passes); got != 16 {
+		t.Errorf("key by key: got %v s, want the 16 s from the first opening to the last handover", got)
 	}
 }
 
