@@ -61,9 +61,9 @@ func Permissions(ctx context.Context, access targets.Access, t *slot.Topology, p
 		options := nodes.ClientOptions(access, node)
 		options.Retries = false // a retry would use a new connection without MULTI, and so run the command
 		options.Pinned = true
-		conn := redisclient.New(options)
-		err := lacks.ask(ctx, newProber(conn, t, i), commands, removes)
-		_ = conn.Close() // a failure to close does not matter
+		p := newProber(func() redisclient.Client { return redisclient.New(options) }, t, i)
+		defer p.close()
+		err := lacks.ask(ctx, p, commands, removes)
 		if access.KeysOnly && errors.Is(err, io.EOF) {
 			names := lists.Map(commands, func(words []any) string { return fmt.Sprint(words[0]) })
 			return lacks, app.Usagef("the proxy %s closes the connection at one of the workload's commands (%s): "+

@@ -24,8 +24,9 @@ import (
 //
 // No EXEC ever follows. So if the user may not send DISCARD, closing the connection does its job.
 type prober struct {
-	client redisclient.Client // pinned, and without retries
-	mark   string             // appended to the names of keys and channels
+	connect func() redisclient.Client // its clients are pinned, and have no retries
+	client  redisclient.Client
+	mark    string // appended to the names of keys and channels
 
 	queues  bool   // the node holds commands back after MULTI
 	remover string // UNLINK or DEL; "" if the user may send neither
@@ -33,9 +34,13 @@ type prober struct {
 
 // newProber returns a prober for a node. Keys without a hash tag get one that leads to
 // this node, since Dragonfly checks no permission of a command that it redirects.
-func newProber(client redisclient.Client, t *slot.Topology, node int) *prober {
-	return &prober{client: client, mark: ":permission:" + slot.RandomTag(t, node)}
+// The caller must call close.
+func newProber(connect func() redisclient.Client, t *slot.Topology, node int) *prober {
+	return &prober{connect: connect, client: connect(), mark: ":permission:" + slot.RandomTag(t, node)}
 }
+
+// close closes the connection, which ends any transaction. A failure to close does not matter.
+func (p *prober) close() { _ = p.client.Close() }
 
 // tryRemovers returns the node's error replies to UNLINK and DEL of a key. It must precede try.
 func (p *prober) tryRemovers(ctx context.Context, key string) (unlink, del, err error) {
@@ -89,7 +94,15 @@ func (p *prober) confirm(ctx context.Context, command []any, refusal error) (ans
 	if !p.queues {
 		return refusal, nil
 	}
-	if open, err := p.begin(ctx); !open {
+	open, err := p.begin(ctx)
+	if !open && err == nil {
+		// The last transaction may still be open, for a user without DISCARD. Each product words
+		// that error differently, so only an OK on a new connection shows that commands are queued.
+		p.close()
+		p.client = p.connect()
+		open, err = p.begin(ctx)
+	}
+	if !open {
 		return refusal, err
 	}
 	var batch redisclient.Batch
@@ -101,10 +114,10 @@ func (p *prober) confirm(ctx context.Context, command []any, refusal error) (ans
 	return reply.Err(), nil
 }
 
-// begin sends MULTI, and reports whether the node now queues commands.
+// begin sends MULTI, and reports whether the node has begun a transaction.
 func (p *prober) begin(ctx context.Context) (open bool, err error) {
 	answer, err := p.do(ctx, "MULTI")
-	return err == nil && (answer == nil || strings.Contains(answer.Error(), "can not be nested")), err
+	return err == nil && answer == nil, err
 }
 
 // send sends probes in one pipeline, and returns their replies.

@@ -113,8 +113,10 @@ func TestProbesReachEveryNodeOfDragonfly(t *testing.T) {
 }
 
 // TestPermissionsForWholeNames checks users whose ACL allows the run's keys, but not those of the probes.
-func TestPermissionsForWholeNames(t *testing.T) {
-	addr := peer.Start(t)
+func TestPermissionsForWholeNames(t *testing.T) { peer.Each(t, peer.Servers, permitsWholeNames) }
+
+func permitsWholeNames(t *testing.T, s *peer.Server) {
+	addr := s.Start(t)
 	server := peer.Dial(t, addr)
 	checkUnchanged := fillForUser(t, server)
 	for rules, want := range map[string]string{
