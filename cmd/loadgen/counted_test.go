@@ -168,12 +168,17 @@ func TestLibraryConnectsBeforeACountedRun(t *testing.T) {
 	t.Error("the server has logged no pop")
 }
 
-func TestPoolOfThePreloadCounts(t *testing.T) {
+// The pool of 50 fits, but not together with the 10 of go-redis's pool for pipelines.
+func TestPoolForPipelinesCountsOnlyIfTheLoadUsesIt(t *testing.T) {
+	testkit.Long(t)
 	addr := peer.Start(t, "--maxclients", "60")
-	peer.Dial(t, addr).Do("SET", "app:1", "x")
+	server := peer.Dial(t, addr)
+	server.Do("SET", "app:1", "x")
 	inScratchFolder(t)
-	line := "run redis://" + addr + " --allow-data --keys 100 --driver go-redis --driver-option PoolSize=50 -c 100 --rate 0"
-	expectOutput(t, line, exitUsage, "would be locked out")
-	path := workloadFile(t, "name: gets\nkeys: 1\npreload: [{send: [{command: SET a b}]}]\ncommands:\n  send: [{command: GET a}]\n")
-	expectOutput(t, line+" -w "+path, exitUsage, "would be locked out")
+	line := "run redis://" + addr + " --allow-data --keys 5000 --driver go-redis --driver-option PoolSize=50 -c 100 --rate 0 --warmup 0s --duration 300ms"
+	expectOutput(t, line+" --pipeline 2", exitUsage, "would be locked out")
+	expectOutput(t, line, exitOK, "throughput")
+	if stats := server.Text("INFO", "stats"); !strings.Contains(stats, "rejected_connections:0\r") {
+		t.Errorf("the server has rejected connections:\n%s", stats)
+	}
 }

@@ -59,6 +59,9 @@ type Options struct {
 	TimedGoneAfter time.Duration
 	Protocol       int            // RESP version, 2 or 3; 0 means go-redis's default
 	Library        map[string]any // values for the fields of redis.Options or redis.ClusterOptions, by name
+	// Unpipelined says that the measured load needs no connection of go-redis's pool for pipelines. A
+	// phase that does, such as the preload, then gets a client of its own, so that the two pools never add up.
+	Unpipelined bool
 }
 
 // Driver sends loads through go-redis.

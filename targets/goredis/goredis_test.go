@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
@@ -155,6 +156,24 @@ func TestClosedLoop(t *testing.T) {
 		if len(b.seen) != 1003 || misses < 200 || failures < 100 {
 			t.Errorf("got %d requests, %d misses, %d failures; want 1003, at least 200, at least 100", len(b.seen), misses, failures)
 		}
+	}
+}
+
+func TestAnUnpipelinedLoadKeepsOnlyOnePoolOpen(t *testing.T) {
+	addr := peer.Start(t)
+	server := peer.Dial(t, addr)
+	d, err := New(targets.Access{Addrs: []string{addr}}, nil, Options{Unpipelined: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	for _, phase := range []struct{ pipeline, left int }{{8, 0}, {1, 1}, {8, 0}} {
+		if _, err := d.Run(testkit.Context(t), closed(1, phase.pipeline, 16, mixed, &outcomeLog{})); err != nil {
+			t.Fatal(err)
+		}
+		testkit.Until(t, "only the connections of the load are left", func() bool {
+			return strings.Count(server.Text("CLIENT", "LIST"), "\n") == 1+phase.left
+		})
 	}
 }
 

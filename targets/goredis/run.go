@@ -67,6 +67,10 @@ func (d *Driver) Run(ctx context.Context, load request.Load) (request.Tally, err
 	if err := d.check(load); err != nil {
 		return request.Tally{}, err
 	}
+	if d.options.Unpipelined && load.Pipeline > 1 {
+		_ = d.drop() // a failure to close does not matter
+		defer d.drop()
+	}
 	if err := d.open(); err != nil {
 		return request.Tally{}, err
 	}

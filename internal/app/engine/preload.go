@@ -24,7 +24,7 @@ import (
 // There are enough requests to keep a server busy, but few enough connections
 // to open them all at once.
 const (
-	preloadConnections = 16
+	PreloadConnections = 16
 	preloadPipeline    = 32
 )
 
@@ -56,9 +56,9 @@ func (e *engine) preloaders() int {
 // preload then has no more connections than the load.
 func preloadersOn(target targetstate.Target, loadConnections int) int {
 	if hasMaxMemory(target) && !target.Shared() {
-		return min(preloadConnections, loadConnections)
+		return min(PreloadConnections, loadConnections)
 	}
-	return preloadConnections
+	return PreloadConnections
 }
 
 func hasMaxMemory(target targetstate.Target) bool {
@@ -181,7 +181,7 @@ func (g *generated) preloadStages(ctx context.Context) (sum *results.Phase, _ er
 func (g *generated) sendStage(ctx context.Context, i int, stage workloads.PreloadStage) (*results.Phase, error) {
 	slowly := g.statement.Memory.PreloadsSlowly(i)
 	if !stage.Once && !slowly {
-		parts := streamspec.Spec{Preload: true, Stage: i, Streams: int(min(stage.Parts, preloadConnections))}
+		parts := streamspec.Spec{Preload: true, Stage: i, Streams: int(min(stage.Parts, PreloadConnections))}
 		parts.Rate = g.statement.PreloadPerSec()
 		parts.Arrival = workloads.Constant
 		return g.sendPreload(ctx, parts, stage.Requests)

@@ -14,9 +14,9 @@ func TestPreloadLeavesMaxmemoryToTheKeys(t *testing.T) {
 		connections, want int
 	}{
 		{10e6, 0, 2, 2},
-		{10e6, 0, 50, preloadConnections},
-		{0, 0, 2, preloadConnections},
-		{10e6, 1, 2, preloadConnections},
+		{10e6, 0, 50, PreloadConnections},
+		{0, 0, 2, PreloadConnections},
+		{10e6, 1, 2, PreloadConnections},
 	} {
 		target := targetstate.Target{Before: []targets.NodeStats{{LimitBytes: test.limitBytes}}}
 		target.Others.Total = known.Is(test.keys)

@@ -158,11 +158,11 @@ func (s budgeted) Next(r *request.Request) bool {
 func (r *replayed) removeTraceKeys(ctx context.Context) error {
 	t := r.trace.Removal()
 	defer t.Stop()
-	streams, err := streamspec.StartTrace(ctx, t, preloadConnections, r.target.NeedsOneSlot(), 0)
+	streams, err := streamspec.StartTrace(ctx, t, PreloadConnections, r.target.NeedsOneSlot(), 0)
 	if err != nil {
 		return err
 	}
-	load := request.Load{Streams: streams, Connections: preloadConnections}
+	load := request.Load{Streams: streams, Connections: PreloadConnections}
 	load.Pipeline = max(preloadPipeline, r.inFlight/max(1, load.Connections))
 	if perSec := r.statement.PerSec; perSec > 0 {
 		for i := range load.Streams {

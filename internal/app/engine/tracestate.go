@@ -149,7 +149,7 @@ func (r *replayed) sendAside(ctx context.Context, name string, total int64, t *r
 	count := sinks.NewCounter(1)
 	var discretion sinks.Discretion
 	load := request.Load{
-		Streams: streamspec.TraceStreams(t), Recorded: true, Connections: 1, Pipeline: preloadConnections * preloadPipeline,
+		Streams: streamspec.TraceStreams(t), Recorded: true, Connections: 1, Pipeline: PreloadConnections * preloadPipeline,
 		Sink:       sinks.Join(&discretion, count),
 		DrainNanos: int64(time.Hour), // the timeout of the requests is the only limit
 	}

@@ -189,6 +189,7 @@ func (s *Setup) goRedisOptions() goredis.Options {
 		GoneAfter:      s.goneAfter(),
 		TimedGoneAfter: s.timedGoneAfter(),
 		Library:        s.Plan.LibraryOptions,
+		Unpipelined:    !s.usesPipelinePool(),
 	}
 }
 

@@ -18,16 +18,25 @@ func (s *Setup) libraryPool() int {
 	switch s.Client.Driver {
 	case engine.DriverGoRedis:
 		w := s.Plan.Workload
-		preloads := w.Preloaded() > 0 || len(w.PreloadStages()) > 0
-		pipelines := s.Plan.Pipeline > 1 || preloads || slices.Contains(w.Commands(), "EXEC")
-		return goRedisPool(options, pipelines) * max(1, s.Agents.Count)
+		most := goRedisPool(options, s.usesPipelinePool())
+		if w.Preloaded() > 0 || len(w.PreloadStages()) > 0 { // it sends pipelines, but few at a time
+			most = max(most, min(goRedisPool(options, true), engine.PreloadConnections))
+		}
+		return most * max(1, s.Agents.Count)
 	case "redis-py":
 		return max(0, numberOption(options, "maxconnections")) * s.Plan.Threads
 	}
 	return 0
 }
 
-// goRedisPool is libraryPool for one go-redis. That has a second pool for pipelines, as of the preload, and transactions.
+// usesPipelinePool reports whether go-redis needs its second pool during the measurement. It
+// does for pipelines and transactions, and for each request that a moving slot redirects with ASK.
+func (s *Setup) usesPipelinePool() bool {
+	movesSlots := s.Plan.Migrate > 0 || s.migrates()
+	return s.Plan.Pipeline > 1 || movesSlots || slices.Contains(s.Plan.Workload.Commands(), "EXEC")
+}
+
+// goRedisPool is libraryPool for one go-redis, with or without its pool for pipelines.
 func goRedisPool(options map[string]any, pipelines bool) int {
 	size, active := numberOption(options, "PoolSize"), numberOption(options, "MaxActiveConns")
 	size = min(cmp.Or(size, active), cmp.Or(active, size))
