@@ -182,6 +182,8 @@ type Integrity struct {
 	Unchecked int64 `json:"unchecked,omitempty" csv:"-"`
 	// Overwritten is the part of Unchecked that was written again after an outage, which hides a loss.
 	Overwritten int64 `json:"overwritten,omitempty" csv:"-"`
+	// Renewed is the part of Unchecked that was written again after a migration, while nothing else would show its loss.
+	Renewed int64 `json:"renewed,omitempty" csv:"-"`
 	// QueueDoubt says why the queues among Unchecked may have lost more jobs than were counted.
 	QueueDoubt string `json:"queue_doubt,omitempty" csv:"-"`
 	// LeftOut is the number of migrated keys that were not checked, because the load may have deleted

@@ -31,8 +31,12 @@ func TestThePauseCoversAllEventsOrIsABound(t *testing.T) {
 }
 
 func TestKeysThatWereWrittenAgainCallForMoreKeys(t *testing.T) {
-	rec := &results.Record{Integrity: &results.Integrity{Unchecked: 90, Overwritten: 90}}
-	if got := whyMoreLost(rec); !strings.Contains(got, "more --keys") {
-		t.Errorf("got %q", got)
+	for after, found := range map[string]*results.Integrity{
+		"outage": {Unchecked: 90, Overwritten: 90},
+		"move":   {Unchecked: 90, Renewed: 90},
+	} {
+		if got := whyMoreLost(&results.Record{Integrity: found}); !strings.Contains(got, "more --keys") || !strings.Contains(got, after) {
+			t.Errorf("after the %s: got %q", after, got)
+		}
 	}
 }

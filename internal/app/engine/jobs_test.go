@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/workloads"
@@ -75,5 +76,25 @@ func TestJobsThatOthersMayHaveTaken(t *testing.T) {
 	got := lists.Map([]int64{201, 200, 180, 170, 100}, func(run int64) int64 { return surplusJobs(run, sent.pops, empty.pops) })
 	if want := []int64{math.MaxInt64, 0, 10, 0, 0}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestCutOffWaitsCountAsTheServerCountsThem(t *testing.T) {
+	for version, want := range map[string]int64{"7.0.15": 105, "8.4.0": 98} {
+		e := afterLoad(t, 0, "LPUSH q a", "BRPOP q 0")
+		e.target.About.Product = product.Redis
+		e.target.About.Version = version
+		e.rec.Operations[1].Errors = 4
+		e.unrecordedWaits = 5
+		e.cutOffWaits = 3
+		if sent, empty := e.sentListCalls(); sent.pops != want || empty.pops != want-96 {
+			t.Errorf("%s: got %d pops, of which %d were empty; want %d, of which 96 took a job", version, sent.pops, empty.pops, want)
+		}
+	}
+}
+
+func TestOwnDeletionsAreNotThoseOfOthers(t *testing.T) {
+	if sent, _ := afterLoad(t, 0, "LPUSH q a", "DEL k", "UNLINK k").sentListCalls(); sent.deletions != 200 {
+		t.Errorf("got %+v, want 200 deletions", sent)
 	}
 }

@@ -20,7 +20,8 @@ import (
 )
 
 // The ledger counts the jobs of each queue. This file finds what else may explain a short one. The
-// witness of outside workers is INFO commandstats: the primaries have then run more pops than the load has sent.
+// witness of outside workers is INFO commandstats: the primaries have then run more pops, or more
+// commands that rename or delete keys, than the load has sent.
 
 // countsJobs reports whether the read-back counts the jobs of the load's queues.
 func (e *engine) countsJobs() bool {
@@ -40,7 +41,7 @@ func (e *engine) queuesToCheck(ctx context.Context, owners *slot.Topology) consi
 	q := consistency.Queues{Lists: e.countsLists(), RolledBackAt: e.rolledBackAt()}
 	q.Streams = e.countsJobs() && product.Named(about.Product).CountsStreamEntries(about.Version)
 	if q.Lists {
-		q.TakenByOthers, q.AddedByOthers = e.changesByOthers(ctx, owners)
+		e.addChangesByOthers(ctx, owners, &q)
 	}
 	return q
 }
@@ -58,7 +59,10 @@ func (e *engine) rolledBackAt() int64 {
 }
 
 // listCalls counts the commands that change the length of lists.
-type listCalls struct{ pops, pushes int64 }
+type listCalls struct {
+	pops, pushes int64
+	deletions    int64 // of any key, since the servers do not count them by type
+}
 
 // add adds the calls of a command, named in lower case.
 func (c *listCalls) add(command string, calls int64) {
@@ -67,6 +71,9 @@ func (c *listCalls) add(command string, calls int64) {
 	}
 	if slices.Contains(keyspec.LengthensLists, command) {
 		c.pushes += calls
+	}
+	if slices.Contains(keyspec.TakesWholeKeys, command) {
+		c.deletions += calls
 	}
 }
 
@@ -80,6 +87,8 @@ func (e *engine) noteListCalls(ctx context.Context, replicas []targets.NodeStats
 
 // readListCalls returns the counts of some servers by their addresses. It lacks those that do not tell.
 func (e *engine) readListCalls(ctx context.Context, addrs []string) map[string]listCalls {
+	names := slices.Concat(keyspec.ShortensLists, keyspec.LengthensLists, keyspec.TakesWholeKeys)
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	all := make([]*listCalls, len(addrs))
 	_ = fanout.Each(ctx, addrs, targetstate.StatsTimeout, func(ctx context.Context, i int, addr string) error {
 		if addr == "" || e.Hooks.NewReader == nil {
@@ -90,7 +99,7 @@ func (e *engine) readListCalls(ctx context.Context, addrs []string) map[string]l
 		text, err := client.Do(ctx, "INFO", "commandstats").Text()
 		if info := serverinfo.Parse(text); err == nil && strings.Contains(text, "cmdstat_") {
 			all[i] = &listCalls{}
-			for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(keyspec.ShortensLists, keyspec.LengthensLists)))) {
+			for _, name := range names {
 				all[i].add(name, max(0, info.Subfields("cmdstat_"+name).Int("calls")))
 			}
 		}
@@ -105,9 +114,8 @@ func (e *engine) readListCalls(ctx context.Context, addrs []string) map[string]l
 	return byAddr
 }
 
-// changesByOthers returns the most jobs that other clients may have removed from lists since the
-// measurement began, and whether they may have added any.
-func (e *engine) changesByOthers(ctx context.Context, owners *slot.Topology) (taken int64, added bool) {
+// addChangesByOthers tells q what other clients may have done to lists since the measurement began.
+func (e *engine) addChangesByOthers(ctx context.Context, owners *slot.Topology, q *consistency.Queues) {
 	var primaries []string
 	for node, server := range owners.Nodes {
 		if !server.Away && !e.nodes.IsDown(node) {
@@ -118,32 +126,50 @@ func (e *engine) changesByOthers(ctx context.Context, owners *slot.Topology) (ta
 	lostCounts := slices.ContainsFunc(e.rec.Events, func(event results.Event) bool { return event.Kind == string(timeline.RemoveNode) })
 	expectsOthers := e.target.Attached() || e.timeline.RunsPrograms() // otherwise they count only if they show
 	if expectsOthers && (len(now) < len(primaries) || lostCounts) {
-		return math.MaxInt64, true
+		q.TakenByOthers = math.MaxInt64
+		q.AddedByOthers = true
+		return
 	}
 	var run listCalls
 	for addr, calls := range now {
 		before := e.listCallsBefore[addr]
-		if before.pops > calls.pops || before.pushes > calls.pushes { // it has restarted
+		if before.pops > calls.pops || before.pushes > calls.pushes || before.deletions > calls.deletions { // it has restarted
 			before = listCalls{}
 		}
 		run.pops += calls.pops - before.pops
 		run.pushes += calls.pushes - before.pushes
+		run.deletions += calls.deletions - before.deletions
 	}
 	sent, empty := e.sentListCalls()
 	if !expectsOthers || !e.nodes.Disturbed() {
 		empty = listCalls{}
 	}
-	return surplusJobs(run.pops, sent.pops, empty.pops), run.pushes > sent.pushes
+	q.TakenByOthers = surplusJobs(run.pops, sent.pops, empty.pops)
+	q.AddedByOthers = run.pushes > sent.pushes
+	// A surplus of these does not prove that there are others: a replica gets expired and migrated keys as DELs.
+	q.DeletedByOthers = expectsOthers && run.deletions > sent.deletions
 }
 
 // sentListCalls counts those of the measurement, and those of them that have failed or found no job.
+//
+// Most servers count a blocking command only when its wait ends. If we counted a wait that was cut
+// off, it would hide a pop of another client. So there, a blocking command that has failed is left out.
 func (e *engine) sentListCalls() (sent, empty listCalls) {
+	about := e.target.About
+	countsCutOff := product.Named(about.Product).CountsCutOffWaits(about.Version)
 	sent.pops = e.unrecordedWaits
-	empty.pops = e.unrecordedWaits
+	if !countsCutOff {
+		sent.pops -= e.cutOffWaits
+	}
+	empty.pops = sent.pops
 	for _, done := range e.rec.Operations {
 		for _, command := range e.workload.CommandsOf(done.Name) {
-			sent.add(strings.ToLower(command), done.Requests)
-			empty.add(strings.ToLower(command), done.Misses+done.Errors)
+			uncounted := int64(0)
+			if !countsCutOff && keyspec.Of(command).Is(keyspec.Waits) {
+				uncounted = done.Errors
+			}
+			sent.add(strings.ToLower(command), done.Requests-uncounted)
+			empty.add(strings.ToLower(command), done.Misses+done.Errors-uncounted)
 		}
 	}
 	return sent, empty

@@ -111,9 +111,12 @@ type Product struct {
 	MaxTTL time.Duration
 	// KeyOverheadBytes is the memory of each key that MEMORY USAGE leaves out.
 	KeyOverheadBytes uint64
-	// ResetsStreamsBefore is the first release of which we know that a stream keeps its entries-added
-	// when it is loaded, as major and minor version; nil: all do.
+	// ResetsStreamsBefore is the first release in which a stream keeps its entries-added when it is
+	// saved and loaded, whatever the settings, as major and minor version; nil: all do.
 	ResetsStreamsBefore []int
+	// CountsWaitsBefore is the first release that counts a blocking command only when its wait ends, as
+	// major and minor version. Earlier ones count it when it blocks. nil: none is known to do that.
+	CountsWaitsBefore []int
 
 	// How it fails over; see ElectionBackoff.
 
@@ -146,7 +149,7 @@ const MigrationStream = "DFLYMIGRATE"
 // All is the table. The first row that matches an INFO counts. Redis matches only if no
 // other row does, since nearly every product reports a redis_version.
 var All = []Product{
-	{Name: Reference, CountsLookupsLikeRedis: true, ServesDuringMigrate: true, ElectionTimeouts: 2},
+	{Name: Reference, CountsLookupsLikeRedis: true, ServesDuringMigrate: true, ElectionTimeouts: 2, CountsWaitsBefore: []int{math.MaxInt}},
 	{
 		Name: "valkey", Title: "Valkey", CountsLookupsLikeRedis: true, PollsBefore: math.MaxInt, MainThread: true,
 		HoldsSetSlot: true, TakesImports: true, AtomicSince: []int{9, 0}, CountsThreadedIO: true, ElectsOnOrderSince: []int{8, 1},
@@ -157,14 +160,14 @@ var All = []Product{
 		ListsEmptyDatabases: true, UnpaddedMicroseconds: true, LagInEntries: true,
 		CacheMode: true, Unmodelled: true, MaxTTL: (1<<28 - 1) * time.Second, KeyOverheadBytes: 36, KeysByThread: true,
 		ScalesTimes: true, StaleTime: true, TimesWaiting: true, TimesScripts: true, NoSubcommands: true, OwnSettings: true,
-		DflyCluster: true, ResetsStreamsBefore: []int{1, 40},
+		DflyCluster: true, ResetsStreamsBefore: []int{1, 31},
 	},
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true, OwnMigration: "CLUSTERX MIGRATE"},
 	{Name: "garnet", Title: "Garnet", Lacks: []string{"PSYNC"}},
 	{Name: "keydb", Title: "KeyDB", Shows: has("mvcc_depth"), CountsLookupsLikeRedis: true},
 	{
 		Name: Redis, Title: "Redis", CountsLookupsLikeRedis: true, AtomicSince: []int{8, 4}, PollsBefore: 8, MainThread: true,
-		CountsThreadedIO: true,
+		CountsThreadedIO: true, CountsWaitsBefore: []int{7, 2},
 	},
 
 	{
@@ -271,6 +274,13 @@ func (p Product) String() string { return cmp.Or(p.Title, p.Name) }
 func (p Product) CountsStreamEntries(version string) bool {
 	release := releaseOf(version)
 	return release == nil || slices.Compare(release, p.ResetsStreamsBefore) >= 0
+}
+
+// CountsCutOffWaits reports whether INFO commandstats is known to include, in some version, a blocking
+// command whose client has left during its wait.
+func (p Product) CountsCutOffWaits(version string) bool {
+	release := releaseOf(version)
+	return release != nil && slices.Compare(release, p.CountsWaitsBefore) < 0
 }
 
 // releaseOf returns the major and minor number of a version, or nil.

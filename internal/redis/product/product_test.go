@@ -44,8 +44,16 @@ func TestMigrationWarnings(t *testing.T) {
 }
 
 func TestOldDragonflyDoesNotCountStreamEntries(t *testing.T) {
-	for version, want := range map[string]bool{"1.25.0": false, "1.40.1": true, "dev": true} {
+	for version, want := range map[string]bool{"1.30.3": false, "1.31.0": true, "dev": true} {
 		if got := Named("dragonfly").CountsStreamEntries(version); got != want || !Named(Redis).CountsStreamEntries(version) {
+			t.Errorf("%s: got %t, want %t", version, got, want)
+		}
+	}
+}
+
+func TestOnlyOldRedisCountsCutOffWaits(t *testing.T) {
+	for version, want := range map[string]bool{"7.0.15": true, "7.2.0": false, "8.4.0": false, "dev": false} {
+		if got := Named(Redis).CountsCutOffWaits(version); got != want || Named("valkey").CountsCutOffWaits(version) {
 			t.Errorf("%s: got %t, want %t", version, got, want)
 		}
 	}

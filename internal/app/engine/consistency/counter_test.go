@@ -11,34 +11,39 @@ import (
 	"slotbench/results"
 )
 
-// gathered deals writes out to some agents, and returns the merged account of the key k. A
-// write may begin with a word for its outcome.
+// recorded returns the ledger of one of some agents, to which writes are dealt out. A write may
+// begin with a word for its outcome.
+func recorded(writes []string, agent, agents int) *Ledger {
+	own := ledgerOfAllSlots(1)
+	own.CountsIncrements = true
+	for i, write := range writes {
+		write, unanswered := strings.CutPrefix(write, "unanswered ")
+		write, retried := strings.CutPrefix(write, "retried ")
+		write, empty := strings.CutPrefix(write, "empty ")
+		r := writeAt(i, write)
+		if empty {
+			r.Status = request.Miss
+		}
+		if unanswered {
+			r.Status = request.TimedOut
+		}
+		if retried {
+			r.Taken = r.Written
+			r.Sent = 3
+			r.Moved = 1
+		}
+		if i%agents == agent {
+			own.Record(0, r)
+		}
+	}
+	return own
+}
+
+// gathered deals writes out to some agents, as recorded does, and returns the merged account of the key k.
 func gathered(t *testing.T, agents int, writes string) *Account {
 	all := ledgerOfAllSlots(agents)
 	for agent := range agents {
-		own := ledgerOfAllSlots(1)
-		own.CountsIncrements = true
-		for i, write := range strings.Split(writes, ", ") {
-			write, unanswered := strings.CutPrefix(write, "unanswered ")
-			write, retried := strings.CutPrefix(write, "retried ")
-			write, empty := strings.CutPrefix(write, "empty ")
-			r := writeAt(i, write)
-			if empty {
-				r.Status = request.Miss
-			}
-			if unanswered {
-				r.Status = request.TimedOut
-			}
-			if retried {
-				r.Taken = r.Written
-				r.Sent = 3
-				r.Moved = 1
-			}
-			if i%agents == agent {
-				own.Record(0, r)
-			}
-		}
-		state, err := own.State()
+		state, err := recorded(splitWrites(writes), agent, agents).State()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -88,9 +93,6 @@ func TestLostIncrements(t *testing.T) {
 			}
 			if out.Lost != min(1, test.lost) || out.Lost+out.FurtherLost != test.lost || out.UnsureIncrements != test.unsure || out.Unchecked != test.unchecked {
 				t.Errorf("%+v with %d agents: got %+v", test, agents, out)
-			}
-			if _, counted := new(Findings).CountersOf("k", a); counted {
-				t.Errorf("%s: counted without an outage", test.writes)
 			}
 		}
 	}

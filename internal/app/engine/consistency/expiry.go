@@ -55,7 +55,18 @@ func (e expiry) after(a *Account) expiry {
 // ReadAt tells the account by which time of the ledger its key had been read. That exempts
 // the key, unless its TTL has surely lasted so long.
 func (a *Account) ReadAt(now int64) {
+	a.readAt = now
 	if earliest := int64(a.Expiry.EarliestMillis) * 1e6; earliest > 0 && earliest <= now+int64(expiryMargin) {
 		a.Exempt = true
 	}
+}
+
+// wouldHaveExpired reports whether ReadAt would have exempted a key, if the write that has last
+// replaced it had been sent at an earlier time.
+func (a *Account) wouldHaveExpired(sent int64) bool {
+	if !a.Replaced || a.Expiry == (expiry{}) {
+		return false
+	}
+	ttl := int64(a.Expiry.EarliestMillis)*1e6 - a.Newest
+	return sent+ttl <= a.readAt+int64(expiryMargin)
 }

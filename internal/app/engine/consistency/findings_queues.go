@@ -24,6 +24,8 @@ type Queues struct {
 	RolledBackAt int64
 	// TakenByOthers is the most jobs that other clients may have removed from all lists together.
 	TakenByOthers int64
+	// DeletedByOthers says that they may have renamed or deleted keys, as a worker does that takes a whole list at once.
+	DeletedByOthers bool
 	// AddedByOthers says that they may have pushed jobs, so that a long list shows no undone pops.
 	AddedByOthers bool
 }
@@ -67,6 +69,9 @@ func (f *Findings) addQueue(key string, a *Account, final []byte, out *results.I
 		f.Queues.TakenByOthers -= lost
 		f.countUnexplained(key, &f.shortByOthers, out)
 		return true
+	case lost > 0 && q.Kind == rdb.List && f.Queues.DeletedByOthers:
+		f.countDeleted(key, a, left, out)
+		return true
 	}
 	least := max(0, lost, returned)
 	most := least
@@ -84,6 +89,20 @@ func (f *Findings) addQueue(key string, a *Account, final []byte, out *results.I
 		f.mixed++
 	}
 	return true
+}
+
+// countDeleted counts a list that lacks jobs, and that another client may have renamed or deleted. How
+// many it has lost is unknown. But if it has vanished from a slot that moved, it is lost like any other key.
+func (f *Findings) countDeleted(key string, a *Account, left int64, out *results.Integrity) {
+	mustHaveStayed := !a.Exempt && f.hasOnlyMoved(key)
+	switch {
+	case mustHaveStayed && left == 0:
+		f.countRestarted(key, "absent", out)
+	case mustHaveStayed && left < a.preloaded.length:
+		f.countRestarted(key, shortText(left), out)
+	default:
+		f.countUnexplained(key, &f.shortByOthers, out)
+	}
 }
 
 // countUnexplained counts a queue that lacks jobs which need not be lost, also under the reason.

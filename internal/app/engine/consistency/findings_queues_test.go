@@ -38,6 +38,8 @@ func TestLostJobs(t *testing.T) {
 		},
 		"others may have popped":          {writes: pushes, final: "2", f: Findings{Queues: Queues{TakenByOthers: 2}}, unchecked: 1},
 		"but not so many":                 {writes: pushes, final: "1", f: Findings{Queues: Queues{TakenByOthers: 2}}, lost: 3},
+		"others may have renamed it":      {writes: pushes, final: "1", f: Findings{Risked: own, Queues: Queues{DeletedByOthers: true}}, unchecked: 1},
+		"but no worker renames a stream":  {writes: entries, final: "1", f: Findings{Queues: Queues{DeletedByOthers: true}}, lost: 2},
 		"a dead node may have evicted it": {writes: pushes, final: "1", f: Findings{Risked: own, MayEvictAny: own}, unchecked: 1},
 		"a push without a reply":          {writes: pushes + ", unanswered LPUSH k e", final: "4", f: crash, unsure: 1},
 		"a pop without a reply":           {writes: pushes + ", unanswered RPOP k", final: "3", f: migration},

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
@@ -28,6 +29,7 @@ type scriptedNode struct {
 	evicted  []int64 // by node, after a read
 	holder   int     // a node that has held the slot, beside its owner 0
 	failover bool
+	preload  []string // writes before those of readAfter
 	wasRead  bool
 }
 
@@ -64,14 +66,35 @@ func (c scriptedCluster) Stats(context.Context) ([]targets.NodeStats, error) {
 	return stats, nil
 }
 
+// writeOf returns the request for a command whose first argument is its key.
+func writeOf(command string) request.Request {
+	words := strings.Fields(command)
+	r := request.Request{Write: true, Slot: slot.Of([]byte(words[1])), Frame: resp.AppendCommand(nil, words...)}
+	r.KeyAt = strings.Index(string(r.Frame), words[1])
+	r.KeyLen = len(words[1])
+	return r
+}
+
+// commands is a source of writes.
+type commands []string
+
+func (c *commands) Next(r *request.Request) bool {
+	if len(*c) == 0 {
+		return false
+	}
+	*r = writeOf((*c)[0])
+	*c = (*c)[1:]
+	return true
+}
+
 // readAfter records writes to keys with the hash tag t, and reads them back.
 func (n *scriptedNode) readAfter(t *testing.T, writes ...string) *results.Integrity {
 	s := slot.Of([]byte("t"))
 	ledger := consistency.NewLedger([]slot.Slot{s}, 1)
 	ledger.CountsIncrements = true
-	ledger.NextPhase(n.now())
+	ledger.Preloaded(n.now(), func() request.Source { return new(commands(n.preload)) })
 	for _, write := range writes {
-		r := request.Request{Write: true, Slot: s, Frame: resp.AppendCommand(nil, strings.Fields(write)...)}
+		r := writeOf(write)
 		r.Outcome = request.Outcome{Written: 1, Done: 2}
 		ledger.Record(0, &r)
 	}
@@ -80,6 +103,7 @@ func (n *scriptedNode) readAfter(t *testing.T, writes ...string) *results.Integr
 		Target: targetstate.Target{Cluster: c, Before: []targets.NodeStats{{LimitBytes: 1 << 20}, {LimitBytes: 1 << 20}}},
 		Owners: c.Owners, Ledger: ledger, Values: readback.Throttled(n, nil), Now: n.now, IsDown: func(int) bool { return false },
 		Examined: map[slot.Slot]bool{s: true}, Risked: map[slot.Slot]bool{s: n.failover},
+		Moves:  consistency.Moves{Slots: map[slot.Slot]bool{s: true}},
 		HeldBy: func(node int) []slot.Slot { return map[int][]slot.Slot{n.holder: {s}}[node] },
 	}
 	got, _, err := reading.Read(t.Context())
@@ -123,5 +147,25 @@ func TestTheCountersOfHashesAreRead(t *testing.T) {
 	}
 	if got := node.readAfter(t, writes...); got.Keys != 3 || got.Lost != 1 || got.FurtherLost != 6 || got.Unchecked != 1 {
 		t.Errorf("got %+v, want one key that is unchecked, one that lacks 3+4 increments, and one that is whole", got)
+	}
+}
+
+func TestTheLengthsOfMovedCollectionsAreRead(t *testing.T) {
+	for name, test := range map[string]struct {
+		length        readback.Value
+		lost, renewed int64
+	}{
+		"whole":     {length: readback.Value{Bytes: []byte("3")}},
+		"short":     {length: readback.Value{Bytes: []byte("1")}, lost: 1},
+		"forbidden": {length: readback.Value{Err: errors.New("NOPERM")}, renewed: 1},
+	} {
+		node := scriptedNode{
+			preload: []string{"SADD {t}s a b c"},
+			fields:  map[readback.Field]readback.Value{{Key: "{t}s", SizeOf: rdb.Set}: test.length},
+		}
+		got := node.readAfter(t, "SADD {t}s a")
+		if got.Keys != 1 || got.Lost != test.lost || got.Renewed != test.renewed || got.Unchecked != test.renewed {
+			t.Errorf("%s: got %+v", name, got)
+		}
 	}
 }
