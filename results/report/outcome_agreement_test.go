@@ -64,7 +64,13 @@ func drawnComparison(t *testing.T, seed uint64) *compare.Comparison {
 			}
 		}
 	}
-	c, err := compare.Compare(sides, compare.Options{Seed: seed, Primary: metricNamed(primary)})
+	options := compare.Options{Seed: seed, Primary: metricNamed(primary)}
+	for _, m := range assess.Metrics {
+		if !m.Hidden && m.Comparable() {
+			options.Gates = append(options.Gates, gatesOn(t, metricNamed(m.Name))...)
+		}
+	}
+	c, err := compare.Compare(sides, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,9 +119,8 @@ func markOf(outcome string, ratio float64) string {
 	return "~"
 }
 
-// gatedOutcome returns Better if a gate that demands the least improvement passes, Worse if a gate
-// that allows the least worsening fails, and otherwise "".
-func gatedOutcome(t *testing.T, c *compare.Comparison, m *compare.Metric) string {
+// gatesOn returns a gate that demands the least improvement, and one that allows the least worsening.
+func gatesOn(t *testing.T, m *compare.Metric) []compare.Gate {
 	t.Helper()
 	texts := []string{m.Name + " < -0.01%", m.Name + " < +0.01%"}
 	if m.Higher {
@@ -125,7 +130,13 @@ func gatedOutcome(t *testing.T, c *compare.Comparison, m *compare.Metric) string
 	if err != nil {
 		t.Fatal(err)
 	}
-	switch judged := c.Judge(gates); {
+	return gates
+}
+
+// gatedOutcome returns Better if the first of gatesOn passes, Worse if the second fails, and otherwise "".
+func gatedOutcome(t *testing.T, c *compare.Comparison, m *compare.Metric) string {
+	t.Helper()
+	switch judged := c.Judge(gatesOn(t, m)); {
 	case judged[0].Outcome == compare.Held:
 		return compare.Better
 	case judged[1].Outcome == compare.Broken:
@@ -142,8 +153,6 @@ func gateAgrees(c *compare.Comparison, change compare.Change, gated string) bool
 		return true
 	case gated == "": // a gate also heeds the ends of the interval
 		return !differs(&change) || c.Sides[0].Verdicts[results.ClientBound]+c.Sides[1].Verdicts[results.ClientBound] > 0
-	case change.Outcome == compare.NotAfter: // a gate is chosen in advance, and needs no correction
-		return true
 	}
 	judgesWholeProcess := change.Metric == "memory" && !change.Primary
 	return change.Outcome == compare.NoClaim && (judgesWholeProcess || (hasFewRequests && gated == compare.Worse))

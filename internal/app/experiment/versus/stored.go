@@ -36,7 +36,7 @@ func compareTests(tests []compare.Test, primary *compare.Metric, gates []compare
 	if len(tests) > 1 {
 		return compare.Suite(tests, compare.Options{Primary: primary, Gates: gates})
 	}
-	c, err := compare.Compare(tests[0].Sides, compare.Options{Primary: primary})
+	c, err := compare.Compare(tests[0].Sides, compare.Options{Primary: primary, Gates: gates})
 	if err == nil {
 		c.Gates = c.Judge(gates)
 	}
