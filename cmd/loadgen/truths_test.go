@@ -346,8 +346,11 @@ var truths = []truth{
 		{line: runLine + "--keys 20 --ratio 1:1" + moveKey, loads: allLoads, exit: exitFailed,
 			want:  "lost_writes=1 errors=0 verdict=ERRORS",
 			gates: "0 < lost-writes < 2"},
-		{line: runLine + sysB + " --keys 20 --ratio 1:1 --gate lost-writes<1" + moveKey, loads: pipelined,
+		{line: runLine + sysB + " --keys 20 --ratio 0:1 --gate lost-writes<1" + moveKey, loads: pipelined,
 			want: "lost_writes=0 verdict=VALID gate_outcome=held"},
+		// If the only moved key were lost, a write would make it again before any read in half of the runs.
+		{line: runLine + sysB + " --keys 20 --ratio 1:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, loads: pipelined, exit: 4,
+			says: "written again after the move", want: "verdict=VALID"},
 		{line: runLine + sysB + " --vs " + sysA + " --runs 1 --keys 20 --ratio 1:1" + moveKey, loads: openLoop, exit: exitFailed,
 			want:  "verdict=VALID|ERRORS",
 			gates: "0 < lost-writes < 2"},
