@@ -46,8 +46,23 @@ func (e *Effects) addLine(r *requestProgram) {
 	verb := r.calls[0].verb
 	e.Commands = max(e.Commands, len(r.verbs()))
 	e.Hidden = e.Hidden || r.transaction || (!isModelled(verb) && verb != "PING")
-	e.Deletes = e.Deletes || r.write
+	mayRemove := r.write && slices.ContainsFunc(r.calls, func(c *callProgram) bool { return !c.leavesItsKey() })
+	e.Deletes = e.Deletes || mayRemove
 	e.Expires = e.Expires || r.write
+}
+
+// leavesItsKey reports whether a command is known to neither delete its key nor give it a time to live.
+func (c *callProgram) leavesItsKey() bool {
+	return isModelled(c.verb) && !c.maySetTTL() && !keyspec.Of(c.verb).MayRemove()
+}
+
+// expiresElements holds the commands that give a time to live to a part of a key. The last two are Dragonfly's.
+var expiresElements = []string{"HEXPIRE", "HPEXPIRE", "HEXPIREAT", "HPEXPIREAT", "HSETEX", "HGETEX", "FIELDEXPIRE", "SADDEX"}
+
+// ExpiresElements reports whether the load or its preload gives fields or members a time to live. A
+// key then goes with the last of them, and no server counts it as expired.
+func (w *Workload) ExpiresElements() bool {
+	return slices.ContainsFunc(w.Commands(), func(name string) bool { return slices.Contains(expiresElements, name) })
 }
 
 // MaySetTTL reports whether the load or its preload may give a key or a field a time to live.

@@ -13,6 +13,26 @@ func (w *Workload) KeepsPreload() bool {
 	return !w.PreloadExpires() && w.onlyOverwrites(forever)
 }
 
+// KeepsSizes is like KeepsPreload, but allows keys to have a time to live.
+func (w *Workload) KeepsSizes() bool { return w.onlyOverwrites(0) }
+
+// FindsAllKeys reports whether the load reads only keys that the preload has written, and
+// neither deletes them nor lets them expire. A miss then shows that something else has removed a key.
+func (w *Workload) FindsAllKeys() bool {
+	preloadsAll := w.Preloaded() > 0 && w.Preloaded() == w.Keys()
+	if !preloadsAll || w.PreloadExpires() || w.statesMisses() {
+		return false
+	}
+	for i, op := range w.Ops() {
+		effects := w.Effects(i)
+		namesOtherKeys := op.Insert || op.OtherKeys || effects.Hidden
+		if op.Weight > 0 && (namesOtherKeys || effects.Deletes || effects.Expires) {
+			return false
+		}
+	}
+	return true
+}
+
 // Among a million keys with a TTL of a day, a few are always about to expire. So a family counts as
 // whole if at most one key in a thousand is missing, which moves a hit ratio by a tenth of a point.
 const (
