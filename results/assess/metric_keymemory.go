@@ -50,13 +50,27 @@ func sumOfGrowth(nodes []results.Node, of func(results.Node) *results.Growth) (s
 }
 
 // KnowsPreloadGrowth reports whether the memory per key of a run is that of its preload, and so
-// includes no buffers of the load's clients. A preload that only sets up a few keys does not count: it must
-// have written half of those that the load can name.
+// includes no buffers of the load's clients.
 func KnowsPreloadGrowth(r *results.Record) bool {
 	sum, known := preloadGrowth(r)
-	written := lists.ValueOr(r.Preload, results.Phase{}).Requests
-	named := lists.ValueOr(r.ReachableKeys, r.Config.Keys) // negative: there is no limit
-	return known && sum.Keys > 0 && named >= 0 && 2*written >= named
+	return known && sum.Keys > 0
+}
+
+// WithoutPreloadGrowth returns a copy of a run whose memory per key is its growth up to the end. Every run has
+// that, so it compares with runs that lack the other: those of older releases, client libraries and agents.
+func WithoutPreloadGrowth(r *results.Record) *results.Record {
+	whole := *r
+	whole.Nodes = slices.Clone(r.Nodes)
+	for i := range whole.Nodes {
+		whole.Nodes[i].PreloadGrowth = nil
+	}
+	return &whole
+}
+
+// MixKeyMemoryMethods reports whether only some runs know the growth across their preload.
+func MixKeyMemoryMethods(runs []*results.Record) bool {
+	known := len(lists.Where(runs, KnowsPreloadGrowth))
+	return 0 < known && known < len(runs)
 }
 
 // keyMemoryMethodsDiffer is MethodsDiffer for the memory per key.
@@ -64,7 +78,7 @@ func keyMemoryMethodsDiffer(a, b *results.Record) string {
 	if KnowsPreloadGrowth(a) == KnowsPreloadGrowth(b) {
 		return ""
 	}
-	return "it includes the clients' buffers in only some runs: those of an older loadgen, of a client library, or without a preload"
+	return "it includes the clients' buffers in only some runs"
 }
 
 // drownedInBuffers reports whether over a quarter of the memory that the nodes gained

@@ -26,11 +26,10 @@ func TestMemoryPerKeyIsThatOfThePreload(t *testing.T) {
 		rec  *results.Record
 		want float64
 	}{
-		"a preload":               {usual, 300},
-		"an older record":         {run(func(r *results.Record) { r.Nodes[0].PreloadGrowth = nil }), 400},
-		"a preload of a few keys": {run(func(r *results.Record) { r.Preload.Requests = 3 }), 400},
-		"a load of endless keys":  {run(func(r *results.Record) { r.ReachableKeys = new(int64(-1)) }), 400},
-		"a node that joined":      {run(func(r *results.Record) { r.Nodes = append(r.Nodes, results.Node{Joined: true}) }), 300},
+		"a preload":                        {usual, 300},
+		"an older record":                  {run(func(r *results.Record) { r.Nodes[0].PreloadGrowth = nil }), 400},
+		"a copy for a comparison with one": {WithoutPreloadGrowth(usual), 400},
+		"a node that joined":               {run(func(r *results.Record) { r.Nodes = append(r.Nodes, results.Node{Joined: true}) }), 300},
 		"many clients of an existing server": {run(func(r *results.Record) {
 			r.Target.Launched = false
 			r.Config.Connections = 1000

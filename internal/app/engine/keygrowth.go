@@ -8,10 +8,11 @@ import (
 // between versions: with 10,000 keys, they made a saving of 8 % per key look like one of 16 %. So the
 // memory of the keys is read right after the preload, before those clients connect.
 
-// preloadAndWeigh preloads the keys, and reads the nodes' statistics afterwards. It reads none if a
-// client library or agents send the load, since the preload would leave their connections open.
+// preloadAndWeigh preloads the keys, and reads the nodes' statistics afterwards. It reads none if the
+// load changes the amount of data, of which the preload then says too little. Nor does it if a client
+// library or agents send the load, since the preload would leave their connections open.
 func (e *engine) preloadAndWeigh(ctx context.Context) error {
-	if e.Plan.Driver != DriverWire || e.coordinator != nil {
+	if e.Plan.Driver != DriverWire || e.coordinator != nil || !e.workload.KeepsSizes() {
 		return e.traffic.preload(ctx)
 	}
 	reconnect, restore := e.spareDriver()

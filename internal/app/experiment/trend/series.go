@@ -146,6 +146,9 @@ func newSeries(group []member, name string) Series {
 		series.Runs = append(series.Runs, run)
 		series.records = append(series.records, rec)
 	}
+	if assess.MixKeyMemoryMethods(lists.Where(series.records, assess.KnowsGrowth)) {
+		series.records = lists.Map(series.records, assess.WithoutPreloadGrowth)
+	}
 	series.Batches = batchesOf(series.records)
 	return series
 }
