@@ -184,6 +184,9 @@ type Integrity struct {
 	Overwritten int64 `json:"overwritten,omitempty" csv:"-"`
 	// Renewed is the part of Unchecked that was written again after a migration, while nothing else would show its loss.
 	Renewed int64 `json:"renewed,omitempty" csv:"-"`
+	// MissedReads is the number of reads in a run with a migration that found no key, although the preload had
+	// written it and nothing may have removed it. With any of them, Lost is a lower bound.
+	MissedReads int64 `json:"missed_reads,omitempty" csv:"-"`
 	// QueueDoubt says why the queues among Unchecked may have lost more jobs than were counted.
 	QueueDoubt string `json:"queue_doubt,omitempty" csv:"-"`
 	// LeftOut is the number of migrated keys that were not checked, because the load may have deleted

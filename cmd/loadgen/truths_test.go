@@ -329,6 +329,9 @@ var truths = []truth{
 		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: exitFailed, says: "keys are missing",
 			want: "verdict_reasons=keys_vanished gate_outcome=cannot+tell"},
 	}},
+	{"keys are lost in a move, missed, and written again", systems{sysA: {losesKeys(20)}}, []reading{
+		{line: runLine + "--rate 4000 --ratio 1:1 --gate lost-writes<1" + moveKey, exit: exitGate, says: "found no key where one must exist"},
+	}},
 	{"keys vanish in the warm-up", systems{sysA: {losesPreload}}, []reading{
 		{line: runLine + "--rate 400 --ratio 0:1 --gate lost-writes<1 --cannot-tell-exit 4" + moveKey, exit: exitFailed, says: "keys are missing"},
 	}},

@@ -1,6 +1,10 @@
 package consistency
 
-import "slotbench/internal/redis/slot"
+import (
+	"math"
+
+	"slotbench/internal/redis/slot"
+)
 
 // A migration loses whole keys, and the load's next write makes such a key again. A load that rewrites
 // all of its keys could therefore lose every one of them, and the read-back would find nothing.
@@ -15,9 +19,8 @@ import "slotbench/internal/redis/slot"
 //
 // One witness suffices, so the loss of only some rewritten strings can still hide.
 
-// leastExpectedMisses is how many misses a loss must be expected to cause, for their absence to rule it
-// out. By chance, it then causes none in 5 % of the runs.
-const leastExpectedMisses = 3
+// maxUnseenChance is how likely a loss may be to cause no miss, for the absence of misses to rule it out.
+const maxUnseenChance = 0.05
 
 // Moves describes the migrations of a run.
 type Moves struct {
@@ -57,7 +60,8 @@ func (f *Findings) noteMoved(key string, a *Account, found Finding) {
 // Renewed returns the number of moved keys that were written again, if nothing would have
 // shown their loss, and otherwise 0.
 func (f *Findings) Renewed() int64 {
-	readsWouldMiss := f.Moves.HitShare*float64(f.renewed) >= leastExpectedMisses
+	allWrittenFirst := math.Pow(1-f.Moves.HitShare, float64(f.renewed)) // the chance that no lost key is read before its next write
+	readsWouldMiss := allWrittenFirst <= maxUnseenChance
 	if f.hasWitness || readsWouldMiss {
 		return 0
 	}

@@ -140,8 +140,8 @@ func TestWhatRulesOutAHiddenLoss(t *testing.T) {
 	}{
 		"nothing":                         {keys: []Account{rewritten, rewritten}, renewed: 2},
 		"one untouched key":               {keys: []Account{rewritten, untouched, rewritten}},
-		"three reads would have missed":   {keys: slices.Repeat([]Account{rewritten}, 6), hitShare: 0.5},
-		"fewer may hit by chance":         {keys: slices.Repeat([]Account{rewritten}, 5), hitShare: 0.5, renewed: 5},
+		"a read would have missed":        {keys: slices.Repeat([]Account{rewritten}, 5), hitShare: 0.5},
+		"fewer may hit by chance":         {keys: slices.Repeat([]Account{rewritten}, 4), hitShare: 0.5, renewed: 4},
 		"it would have expired by now":    {keys: []Account{shortLived}},
 		"an outage has a rule of its own": {keys: []Account{rewritten}, risked: slotOfK},
 	} {
