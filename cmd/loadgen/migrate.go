@@ -38,8 +38,8 @@ its own in quotes. The folder of each run has its workload and its record. With
 first are real. A gate must hold for each size.
 
 Slots of a running cluster return to their nodes. If that cluster holds keys,
-migrate asks once, or needs --allow-data. The exit code is 1 if a move failed or
-a slot did not return.`,
+migrate asks once, or needs --allow-data. The exit code is 1 if a move failed,
+keys were lost, or a slot did not return.`,
 		Example: `  loadgen migrate
   loadgen migrate local:redis local:valkey --bytes 20mb --slots 1000
   loadgen migrate local:redis 'local:redis --binary FILE' --sizes 100,10k

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -34,12 +36,23 @@ type sized struct {
 	*versus.Report
 }
 
-// add adds the comparison of a size. It returns an error for the moves that failed in runs that went on.
+// harmOf says what has failed in the whole runs of a side, or returns "". Requests that fail during a move are a result.
+func harmOf(side compare.Side) (why string) {
+	for _, run := range side.Runs {
+		if run.Record.Partial == "" {
+			why = cmp.Or(why, assess.Run(run.Record).WithoutRequestErrors().Failure())
+		}
+	}
+	return why
+}
+
+// add adds the comparison of a size. It returns an error for the moves that failed, or lost keys, in runs that went on.
 func (r *Report) add(size shape, compared *versus.Report) (failed error) {
 	r.sizes = append(r.sizes, sized{size, compared})
 	for i, row := range rowsOf(size, compared) {
-		if side := compared.Sides[i]; row.Error != "" && side.Failure == "" {
-			failed = errors.Join(failed, fmt.Errorf("%s, %s: %s", side.Name, size, row.Error))
+		side := compared.Sides[i]
+		if why := cmp.Or(row.Error, harmOf(side)); why != "" && side.Failure == "" {
+			failed = errors.Join(failed, fmt.Errorf("%s, %s: %s", side.Name, size, why))
 		}
 		at := len(r.rows)
 		for j, earlier := range r.rows {
