@@ -7,16 +7,17 @@ import "slotbench/internal/load/request"
 // queued in one phase are therefore not counted in the next.
 type MeasuredPhase struct {
 	Name         string      `json:"name"`
-	Kind         string      `json:"kind"`           // steady, ramp, step, burst, sine; trace
-	StartSeconds float64     `json:"start_seconds"`  // start of the phase, counted from the start of the measurement
-	EndSeconds   float64     `json:"end_seconds"`    // when its last request was answered, or when its schedule ended if that was later
-	TargetPerSec float64     `json:"target_per_sec"` // mean of the offered rate
-	LowPerSec    float64     `json:"low_per_sec"`    // lowest offered rate
-	HighPerSec   float64     `json:"high_per_sec"`   // highest offered rate
-	Offered      int64       `json:"offered"`        // requests due in the phase
-	Sent         int64       `json:"sent"`           // requests of the phase that were written
-	Lag          Latency     `json:"lag_us"`         // delay from the due time until a worker began to send a request
-	Totals       Totals      `json:"totals"`         // with full histograms
+	Kind         string      `json:"kind"`                      // steady, ramp, step, burst, sine; trace
+	StartSeconds float64     `json:"start_seconds"`             // start of the phase, counted from the start of the measurement
+	EndSeconds   float64     `json:"end_seconds"`               // when its last request was answered, or when its schedule ended if that was later
+	TargetPerSec float64     `json:"target_per_sec"`            // mean of the offered rate
+	LowPerSec    float64     `json:"low_per_sec"`               // lowest offered rate
+	HighPerSec   float64     `json:"high_per_sec"`              // highest offered rate
+	OfPeak       bool        `json:"of_peak,omitempty" csv:"-"` // its rate is a share of the peak throughput
+	Offered      int64       `json:"offered"`                   // requests due in the phase
+	Sent         int64       `json:"sent"`                      // requests of the phase that were written
+	Lag          Latency     `json:"lag_us"`                    // delay from the due time until a worker began to send a request
+	Totals       Totals      `json:"totals"`                    // with full histograms
 	Operations   []Operation `json:"operations"`
 	Steadiness   *Steadiness `json:"steadiness"` // null unless the kind is steady and there are enough intervals
 }

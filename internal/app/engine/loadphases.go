@@ -170,6 +170,7 @@ func (g *generated) sendPhases(ctx context.Context, m *measurement, sink request
 		}
 		measured.TargetPerSec = profiles[i].MeanPerSec()
 		measured.LowPerSec, measured.HighPerSec = profiles[i].RangePerSec()
+		measured.OfPeak = workloads.NeedsCapacity(phases[i : i+1])
 		g.rec.Phases = append(g.rec.Phases, measured)
 		if endedEarly {
 			// A rate of 0 would mean a closed loop.

@@ -112,6 +112,8 @@ type Config struct {
 	RatePerNode     bool
 	// RateIsCap makes Rate an upper limit, as request.Load.Capped does.
 	RateIsCap bool
+	// RateOfPreset is true if a built-in workload has set Rate, and not the user or his file.
+	RateOfPreset bool
 	// Pooled makes the clients of the measured load share one count of requests, as
 	// request.Load.Pooled does.
 	Pooled bool
