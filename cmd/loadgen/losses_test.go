@@ -48,7 +48,7 @@ func TestSentinelFailoverBesideAnApplication(t *testing.T) {
 		{"--dry-run", exitOK, 0, []string{"can lose acknowledged writes of other clients", "The run would begin"}},
 		{"--dry-run --keep --key-prefix app:", exitOK, 0, []string{"not all their writes can be told from the run's"}},
 		{"--allow-eviction", exitUsage, 0, []string{"the run may evict their keys", "add --overwrite"}},
-		{"--quiet=false", exitFailed, 1, []string{"warning: a failover by Sentinel", "SENTINEL FAILOVER was not sent", `the key "*" in slot`}},
+		{"--quiet=false", exitFailed, 1, []string{"note: a failover by Sentinel", "SENTINEL FAILOVER was not sent", `the key "*" in slot`}},
 		{"--overwrite", exitUsage, 1, []string{"other clients write", "a run also measures a failover that you start yourself"}},
 	} {
 		p := start(t, append([]string{"run", "redis+sentinel://" + sentinel.Nodes[0].Addr() + "/main", "--allow-data", "--rate", "200", "--keys", "20",

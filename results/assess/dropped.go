@@ -37,7 +37,8 @@ func unreplayedShare(r *results.Replay) float64 {
 	if r == nil {
 		return 1
 	}
-	missing := Dropped(r.Departures) + r.BadLines
+	unreadable := max(0, r.BadLines-1) // a capture that was stopped ends in mid-line
+	missing := Dropped(r.Departures) + unreadable
 	return float64(missing) / float64(max(1, missing+r.Requests))
 }
 

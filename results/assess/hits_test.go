@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"slotbench/internal/base/notice"
 	"slotbench/results"
 )
 
@@ -17,5 +18,14 @@ func TestAHitRatioOfFewReadsHasARange(t *testing.T) {
 		if math.Abs(f.Value-f.Low-c.margin) > 0.001 || math.Abs(f.High-min(1, f.Value+c.margin)) > 0.001 || (f.Why != "") != (c.margin > 0) {
 			t.Errorf("%+v: got %+v", c, f)
 		}
+	}
+}
+
+func TestAnUnsettledCacheCanStillFailAGate(t *testing.T) {
+	rec := goodRecord()
+	rec.Totals.HitRatio = new(0.4)
+	rec.Notify(notice.Kind{Code: "cache_unsettled", Severity: notice.Warning, Metrics: []string{"hits"}}.New("planted"))
+	if f := Run(rec).Figure("hits"); f.Kind != AtLeast || f.Low != 0.4 || f.High < 0.79 || f.High > 0.81 {
+		t.Errorf("the hit ratio is %+v, want at least 40 %% and at most 80 %%", f.Range)
 	}
 }

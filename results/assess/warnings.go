@@ -21,7 +21,7 @@ func (a *Assessment) judgeWarnings(rec *results.Record) (found []finding) {
 	for _, n := range rec.Notices.Serious() {
 		derived := a.has(func(f finding) bool { return f.Code == n.Code })
 		if len(n.Metrics) > 0 && !derived && !slices.Contains(explanatory, n.Code) {
-			cause, leaves := effectOf(n.Code, rec)
+			cause, leaves := effectOf(n, rec)
 			found = append(found, finding{Notice: n, cause: cause, leaves: leaves.on(n.Metrics...)})
 		}
 	}
@@ -29,12 +29,14 @@ func (a *Assessment) judgeWarnings(rec *results.Record) (found []finding) {
 }
 
 // effectOf returns what a warning does to its metrics. Unless more is known, they prove nothing.
-func effectOf(code notice.Code, rec *results.Record) (cause string, leaves effect) {
-	switch code {
+func effectOf(n notice.Notice, rec *results.Record) (cause string, leaves effect) {
+	switch n.Code {
 	case "latency_capped", "latency_negative", "migration_not_reached", "migration_partly_seen", "owners_not_settled",
 		"messages_untracked", "pause_probe_problem", "cache_cold", "handover_not_paused",
 		"migration_aborted", "slots_left_open", "clients_not_connected", "load_ended_early":
 		return ByMethod, atLeast
+	case "cache_unsettled":
+		return ByMethod, mayGainHits
 	case "cores_not_own":
 		return ByShared, worsens
 	case "io_threads_poll", "other_clients":
@@ -46,7 +48,12 @@ func effectOf(code notice.Code, rec *results.Record) (cause string, leaves effec
 	case "trace_prefix_misses", "replay_keys_missing", "reused_keys_missing", "steps_may_overtake",
 		"replay_without_subscribers", "trace_scripts_replaced": // the load found less, or cost less, than the intended one
 		return ByWorkload, atLeast
-	case "reused_sizes_differ", "keys_not_reset", "replay_log_missing":
+	case "reused_sizes_differ":
+		if n.Subject == "larger" {
+			return ByWorkload, worsens
+		}
+		return ByWorkload, flatters
+	case "replay_log_missing":
 		return ByWorkload, voids
 	case "trace_skipped", "trace_bad_lines":
 		return ByWorkload, mayLackSlowest(unreplayedShare(rec.Replay))
@@ -68,6 +75,23 @@ func effectOf(code notice.Code, rec *results.Record) (cause string, leaves effec
 		return ByWorkload, offBy(imitationError(rec))
 	}
 	return ByMethod, hides
+}
+
+// flatters is the effect of a load that was lighter than the intended one.
+func flatters(m *Metric, value float64) Range {
+	if m.Higher {
+		return atMost(m, value)
+	}
+	return atLeast(m, value)
+}
+
+// mayGainHits is the effect of a cache that was warmed with fills, and then gets keys only from the load's
+// writes. Those keys are more popular than the ones that any miss brings in, so the hit ratio keeps rising. On
+// Redis 7.0, a quarter of the misses went within 30 requests per key: 43 % hits became 57 %, and 71 % became 78 %.
+// The range allows for two thirds, which is what separates LRU from a perfect cache of a hotspot.
+func mayGainHits(_ *Metric, hits float64) Range {
+	const remainingMisses = 1.0 / 3
+	return Range{hits, 1 - remainingMisses*(1-hits), AtLeast}
 }
 
 // offBy is the effect of an error by a ratio, in either direction.

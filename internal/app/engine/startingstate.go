@@ -137,6 +137,7 @@ func (g *generated) flush(ctx context.Context) error {
 // were read. The cache would otherwise hold the keys that came last, not those that are wanted.
 func (g *generated) warmCache(ctx context.Context, before []targets.NodeStats) error {
 	g.coldCache = ""
+	g.cacheImproves = false
 	if !g.evictedSince(ctx, before) {
 		return nil
 	}
@@ -171,10 +172,8 @@ func (g *generated) warmCache(ctx context.Context, before []targets.NodeStats) e
 		g.coldCache = "volatile-ttl has kept the keys with the longest TTLs, not the popular ones; give a longer --warmup"
 	case spec.Warming != nil && 10*g.expiredByWarming(time.Since(began)) > alive:
 		g.coldCache = "many keys expired while the cache was warmed; give a --warmup of one TTL"
-	case !g.FillMisses && slices.ContainsFunc(w.Ops(), isLoadWrite):
-		// Keys that only writes bring in are more popular than those that any miss does, so the cache
-		// keeps improving. Redis 7.0 had 43 % hits after its warm-up, and 57 % after 30 requests per key.
-		g.coldCache = "only the load's own writes bring keys in, which takes long; if your application writes a key after a miss, add --fill-misses"
+	default:
+		g.cacheImproves = !g.FillMisses && slices.ContainsFunc(w.Ops(), isLoadWrite)
 	}
 	return err
 }

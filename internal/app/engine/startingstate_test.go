@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -330,8 +329,7 @@ func TestWarmingWritesOnlyLiveKeys(t *testing.T) {
 			driver.Service = service
 			const want = 750 + 474
 			got, rec := warmingOf(t, plan, driver)
-			tookTooLong := strings.Contains(fmt.Sprint(rec.Notices.Of(cacheCold)), "keys expired while the cache was warmed")
-			if got < want-70 || got > want+70 || tookTooLong != cold {
+			if got < want-70 || got > want+70 || rec.Notices.Has(cacheCold) != cold {
 				t.Errorf("%v a request: %d requests, want about %d; notices %v", service, got, want, rec.Notices.Codes())
 			}
 		})
@@ -385,10 +383,10 @@ func cacheRun(t *testing.T, policy string, fills bool) (*results.Record, time.Du
 	return rec, time.Since(began)
 }
 
-func TestACacheThatOnlyWritesFillStaysCold(t *testing.T) {
+func TestACacheThatOnlyWritesFillHasNotSettled(t *testing.T) {
 	for _, fills := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			if rec, _ := cacheRun(t, "allkeys-lfu", fills); rec.Notices.Has(cacheCold) == fills {
+			if rec, _ := cacheRun(t, "allkeys-lfu", fills); rec.Notices.Has(cacheUnsettled) == fills {
 				t.Errorf("fills %t: notices %v", fills, rec.Notices.Codes())
 			}
 		})
