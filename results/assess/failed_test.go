@@ -16,10 +16,11 @@ func TestAJobThatWasNotDoneFails(t *testing.T) {
 	missStep := func(r *results.Record) {
 		r.Events = []results.Event{{Text: "exec drill", Outcome: results.EventNotReached}}
 	}
-	migrate := func(subscribe string) func(*results.Record) {
+	migrate := func(subscribe string, reconnects int64) func(*results.Record) {
 		return func(r *results.Record) {
 			r.Events = []results.Event{{Kind: "migrate", Outcome: results.EventDone}}
 			r.Deliveries[0].Command = subscribe
+			r.Deliveries[0].Reconnects = reconnects
 		}
 	}
 	for name, c := range map[string]struct {
@@ -30,8 +31,9 @@ func TestAJobThatWasNotDoneFails(t *testing.T) {
 		"anybody's keys vanish":                              {vanish, nil, ""},
 		"messages are lost":                                  {loseMessages, nil, "messages_lost"},
 		"an event loses messages":                            {loseMessages, func(r *results.Record) { r.Events = []results.Event{killed(0)} }, ""},
-		"a channel without a slot loses them in a migration": {loseMessages, migrate("SUBSCRIBE"), "messages_lost"},
-		"a sharded channel does":                             {loseMessages, migrate("SSUBSCRIBE"), ""},
+		"a channel without a slot loses them in a migration": {loseMessages, migrate("SUBSCRIBE", 0), "messages_lost"},
+		"a sharded channel does":                             {loseMessages, migrate("SSUBSCRIBE", 0), ""},
+		"its subscriber was disconnected too":                {loseMessages, migrate("SSUBSCRIBE", 1), "messages_lost"},
 		"Ctrl-C cuts messages off":                           {loseMessages, func(r *results.Record) { r.Partial = "interrupted" }, ""},
 		"a step is not reached":                              {missStep, nil, "event_not_reached"},
 		"Ctrl-C comes before the step":                       {missStep, func(r *results.Record) { r.Partial = "interrupted" }, ""},
