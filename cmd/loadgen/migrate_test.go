@@ -175,3 +175,13 @@ func TestMigrateKeepsItsBackgroundSmall(t *testing.T) {
 		t.Error("want between 30 and 40 MB")
 	}
 }
+
+func TestMigrateFailsIfKeysAreLost(t *testing.T) {
+	emptiesTheSource := func(s *fake.System) {
+		s.Opens = func(move targets.Move) { clear(s.Data[move.From]) }
+	}
+	s := simulate(t, systems{sysA: {emptiesTheSource}}.open, "migrate --sizes 30 --slots 10 --rate 1000", sysA).exits(exitFailed)
+	if said := s.stderr.String(); !strings.Contains(said, "lost an acknowledged write") {
+		t.Errorf("stderr: %s", said)
+	}
+}
