@@ -73,14 +73,6 @@ func MixKeyMemoryMethods(runs []*results.Record) bool {
 	return 0 < known && known < len(runs)
 }
 
-// keyMemoryMethodsDiffer is MethodsDiffer for the memory per key.
-func keyMemoryMethodsDiffer(a, b *results.Record) string {
-	if KnowsPreloadGrowth(a) == KnowsPreloadGrowth(b) {
-		return ""
-	}
-	return "it includes the clients' buffers in only some runs"
-}
-
 // drownedInBuffers reports whether over a quarter of the memory that the nodes gained
 // may be the buffers of the run's connections. An attached server counts these in
 // full, and commands may leave few keys for many clients.

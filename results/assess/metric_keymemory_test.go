@@ -39,8 +39,8 @@ func TestMemoryPerKeyIsThatOfThePreload(t *testing.T) {
 		if got, _ := m.Value(c.rec); got != c.want {
 			t.Errorf("%s: got %g B, want %g", name, got, c.want)
 		}
-		if why := m.MethodsDiffer(usual, c.rec); (why != "") != (c.want != 300) {
-			t.Errorf("%s: the methods differ: %q", name, why)
+		if mixed := MixKeyMemoryMethods([]*results.Record{usual, c.rec}); mixed != (c.want != 300) {
+			t.Errorf("%s: the methods are mixed: %t", name, mixed)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 func printed(t *testing.T, r *Result, format string) string {
@@ -59,6 +60,20 @@ func TestNoAnswerFromTooFewRequests(t *testing.T) {
 		}
 		if !strings.Contains(r.Answer[0], want) {
 			t.Errorf("want %q in %q", want, r.Answer)
+		}
+	}
+}
+
+func TestAllPointsHaveTheMemoryPerKeyByOneMethod(t *testing.T) {
+	r := planted{"pipeline=1,2", [][]float64{{100, 100}}, 0, 5, func(point int, r *results.Record) {
+		r.Nodes = []results.Node{{Growth: &results.Growth{Keys: 1e5, Bytes: 4e7}}}
+		if point == 0 {
+			r.Nodes[0].PreloadGrowth = &results.Growth{Keys: 1e5, Bytes: 3e7}
+		}
+	}}.analyse(t, 1)
+	for _, p := range r.points() {
+		if bytes, _ := assess.Named("memory.key").Value(p.runs[0]); bytes != 400 {
+			t.Errorf("pipeline %s: %g B a key, want 400", p.Value, bytes)
 		}
 	}
 }
