@@ -66,7 +66,7 @@ func TestSearchGivesRefusedConnectionsBack(t *testing.T) {
 			if got := rec.Config; got.Connections != c.kept || got.MaxConnections > c.most || driver.overfull != c.given {
 				t.Errorf("%s: kept %d of at most %d, want %d; overfull: %t", name, got.Connections, got.MaxConnections, c.kept, driver.overfull)
 			}
-			if math.Abs(rec.Probe.OpsPerSec/c.perSec-1) > 0.1 || !slices.Contains(rec.Notices.Serious().Codes(), "connections_refused") {
+			if math.Abs(rec.Probe.OpsPerSec/c.perSec-1) > 0.1 || !slices.Contains(rec.Notices.Prominent().Codes(), "connections_refused") {
 				t.Errorf("%s: %g ops/s, want %g; notices %v", name, rec.Probe.OpsPerSec, c.perSec, rec.Notices)
 			}
 		})
