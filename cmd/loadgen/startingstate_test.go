@@ -69,7 +69,7 @@ func TestAFullCacheIsMeasuredWarm(t *testing.T) {
 			t.Errorf("--warmup %s: %v\n%s", warmup, err, plan)
 		}
 		rec := recordOfLine(t, "%s", line)
-		if slices.Contains(rec.Notices.Codes(), "cache_cold") == warms {
+		if slices.Contains(rec.Notices.Codes(), "cache_not_warmed") == warms {
 			t.Errorf("--warmup %s: notices %v", warmup, rec.Notices.Codes())
 		}
 		got := *rec.Totals.HitRatio

@@ -45,7 +45,7 @@ func effectOf(n notice.Notice, rec *results.Record) (cause string, leaves effect
 		return ByMethod, worsens
 	case "trace_few_clients": // a comparison still shows which system serves them faster
 		return ByWorkload, atLeast
-	case "trace_prefix_misses", "replay_keys_missing", "reused_keys_missing", "steps_may_overtake",
+	case "trace_prefix_misses", "replay_keys_missing", "reused_keys_missing", "steps_may_overtake", "cache_not_warmed",
 		"replay_without_subscribers", "trace_scripts_replaced": // the load found less, or cost less, than the intended one
 		return ByWorkload, atLeast
 	case "reused_sizes_differ":

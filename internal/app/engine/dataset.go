@@ -127,7 +127,7 @@ func (e *engine) adoptPreload(d *Dataset) {
 	if accounts := d.e.rec.Accounts; accounts != nil {
 		e.accounts().Keys = accounts.Keys
 	}
-	e.coldCache = d.e.coldCache
+	e.cacheDoubt = d.e.cacheDoubt
 	e.note(d.notices)
 	e.ledger.Inherited(func() request.Source { return d.e.workload.Preload(0, 1) })
 }

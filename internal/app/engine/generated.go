@@ -27,8 +27,6 @@ type generated struct {
 
 	start    workloads.Start // of the measurement
 	warmedBy int64           // requests of the last warm-up of a cache, if the load fills its misses too
-	// cacheImproves is true if that warm-up had fills and the load has none, but brings keys in by its own writes.
-	cacheImproves bool
 }
 
 // fit takes the prefix off the keys, if the plan and the target allow it. The lock and the
@@ -168,12 +166,8 @@ func (g *generated) fillFidelity(m *measurement) {
 	if g.sample != nil {
 		g.rec.Certificate = g.metrics.Fidelity(&m.Measurement, g.sample)
 	}
-	if g.coldCache != "" && g.rec.Totals.Misses > 0 {
-		g.rec.Notify(cacheCold.New("the hit ratio is that of a cold cache: the preload caused evictions, and " + g.coldCache))
-	}
-	if g.cacheImproves && g.rec.Totals.Misses > 0 {
-		g.rec.Notify(cacheUnsettled.New("the hit ratio of a full cache keeps rising while only the load's writes bring keys in; " +
-			"if your application writes a key after a miss, add --fill-misses"))
+	if g.cacheDoubt != nil && g.rec.Totals.Misses > 0 {
+		g.rec.Notify(*g.cacheDoubt)
 	}
 	g.noteUnsettled(m)
 	g.noteLengthReads()

@@ -34,6 +34,7 @@ var (
 	fixedKeysPrefixed      = notice.DefineProminent("fixed_keys_prefixed")
 	cacheCold              = notice.Define("cache_cold", notice.Warning, "hits")
 	cacheUnsettled         = notice.Define("cache_unsettled", notice.Warning, "hits")
+	cacheNotWarmed         = notice.Define("cache_not_warmed", notice.Warning, "hits")
 	proxyBypassed          = notice.DefineProminent("proxy_bypassed")
 	pausedAfterWarmup      = notice.DefineProminent("paused_after_warmup")
 	queueEmpty             = notice.DefineProminent("queue_empty")

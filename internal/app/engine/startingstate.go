@@ -136,18 +136,17 @@ func (g *generated) flush(ctx context.Context) error {
 // warmCache sends the load with fills, if the preload has caused evictions since some statistics
 // were read. The cache would otherwise hold the keys that came last, not those that are wanted.
 func (g *generated) warmCache(ctx context.Context, before []targets.NodeStats) error {
-	g.coldCache = ""
-	g.cacheImproves = false
+	g.cacheDoubt = nil
 	if !g.evictedSince(ctx, before) {
 		return nil
 	}
 	requests := g.statement.CacheWarmupRequests()
 	switch {
 	case g.statement.Shared:
-		g.coldCache = "warming the cache would evict more keys of others; use an empty server, or fewer --keys"
+		g.markCold("warming the cache would evict more keys of others; use an empty server, or fewer --keys")
 		return nil
 	case requests == 0:
-		g.coldCache = "it holds the keys that were written last, since this load has no cache warm-up"
+		g.cacheDoubt = new(cacheNotWarmed.New("the preload caused evictions, and no warm-up followed: the cache holds the last keys, not the popular ones"))
 		return nil
 	}
 	n := g.preloaders()
@@ -167,15 +166,21 @@ func (g *generated) warmCache(ctx context.Context, before []targets.NodeStats) e
 	}
 	switch w := g.workload; {
 	case w.HasCommands() || w.Spec().Checked || slices.ContainsFunc(w.Ops(), isUnfilledRead):
-		g.coldCache = "only the load's own writes bring these keys back; a longer --warmup sends more of them"
+		g.markCold("only the load's own writes bring these keys back; a longer --warmup sends more of them")
 	case spec.Warming != nil && slices.ContainsFunc(g.target.Before, evictsByTTL):
-		g.coldCache = "volatile-ttl has kept the keys with the longest TTLs, not the popular ones; give a longer --warmup"
+		g.markCold("volatile-ttl has kept the keys with the longest TTLs, not the popular ones; give a longer --warmup")
 	case spec.Warming != nil && 10*g.expiredByWarming(time.Since(began)) > alive:
-		g.coldCache = "many keys expired while the cache was warmed; give a --warmup of one TTL"
-	default:
-		g.cacheImproves = !g.FillMisses && slices.ContainsFunc(w.Ops(), isLoadWrite)
+		g.markCold("many keys expired while the cache was warmed; give a --warmup of one TTL")
+	case !g.FillMisses && slices.ContainsFunc(w.Ops(), isLoadWrite):
+		g.cacheDoubt = new(cacheUnsettled.New("the hit ratio of a full cache keeps rising while only the load's writes bring keys in; " +
+			"if your application writes a key after a miss, add --fill-misses"))
 	}
 	return err
+}
+
+// markCold notes why the cache could not be warmed.
+func (g *generated) markCold(why string) {
+	g.cacheDoubt = new(cacheCold.New("the hit ratio is that of a cold cache: the preload caused evictions, and " + why))
 }
 
 func evictsByTTL(node targets.NodeStats) bool { return node.Policy == "volatile-ttl" }
