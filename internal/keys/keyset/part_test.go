@@ -51,7 +51,7 @@ func TestPartMadeWithoutTopology(t *testing.T) {
 		for cluster, want := range map[bool]bool{false: false, true: differs} {
 			remarks := readString(t, file.String(), Options{ClusterMode: cluster}).Notices()
 			if remarked := remarks.Has(OtherTopology); remarked != want {
-				t.Errorf("server %s, cluster %v: wrong remarks: %q", server, cluster, remarks)
+				t.Errorf("server %v, cluster %v: wrong remarks: %v", server, cluster, remarks)
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func TestPartRankedByAnotherMeasure(t *testing.T) {
 	for rank, want := range map[Measure]bool{Keys: false, Bytes: true} {
 		remarks := readString(t, file.String(), Options{RankTags: rank}).Notices()
 		if got := remarks.Has(TagsRankedOtherwise); got != want {
-			t.Errorf("ranked by %s: wrong remarks: %q", rank, remarks)
+			t.Errorf("ranked by %v: wrong remarks: %v", rank, remarks)
 		}
 	}
 }

@@ -113,7 +113,7 @@ func TestSavedByHand(t *testing.T) {
 				t.Errorf("unexpected bad lines: %+v", s.Bad)
 			}
 			if got := s.Inputs[0]; got.Format != test.format || got.Format == Lines && len(got.Notices) > 0 {
-				t.Errorf("read as %s, remark %q; want %s", got.Format, got.Notices, test.format)
+				t.Errorf("read as %v, remark %v; want %v", got.Format, got.Notices, test.format)
 			}
 			if test.format == Inline { // the sizes of these keys follow from the commands
 				for i := range test.want {
@@ -162,7 +162,7 @@ func TestRemarks(t *testing.T) {
 	} {
 		s := readString(t, data, Options{})
 		if remarks := s.Notices(); len(remarks) != 1 || remarks[0].Subject != "standard input" || !remarks.Has(want) {
-			t.Errorf("%q: %q, want %q", data, remarks, want)
+			t.Errorf("%v: %v, want %v", data, remarks, want)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func TestFindings(t *testing.T) {
 		s := readString(t, test.data, Options{})
 		expect(t, s, test.want)
 		if in := s.Inputs[0]; in.Format != Findings || !in.Notices.Has(OnlyFindings) {
-			t.Errorf("%s: %s, %q", name, in.Format, in.Notices)
+			t.Errorf("%v: %v, %v", name, in.Format, in.Notices)
 		}
 	}
 }

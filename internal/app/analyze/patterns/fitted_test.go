@@ -197,7 +197,7 @@ func fitTo(t *testing.T, input string) *workloads.Workload {
 	}
 	// Streams may grow under a longer load than that of checkFit, which is a warning too.
 	if first := profile.Divergences(f, w, s, shape)[0]; first.Code == profile.MemoryDiffers.Code {
-		t.Errorf("%s: %s", input, first)
+		t.Errorf("%v: %v", input, first)
 	}
 	return w
 }
