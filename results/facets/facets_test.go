@@ -16,6 +16,7 @@ var exempt = map[string]string{
 	"MaxConnections":   "it only bounds a search, whose result is a facet",
 	"MigrationChosen":  "only reports read it; the load and the slots are the same",
 	"RateChosen":       "it follows from RateFrom",
+	"RateOfPreset":     "the same rate is the same load, whoever chose it",
 	"GivenConnections": "the same connections are the same load, whoever chose them",
 	"SystemFlags":      "each has its own facet, whether one system got it or all",
 	"ValueBytes":       "it follows from Workload, and older records lack it",
