@@ -66,6 +66,7 @@ func (s *Server) placeConnection(c *conn) {
 	c.client.Push = func(frame []byte) { s.push(c, frame) }
 	to := slices.MinFunc(s.loops[:s.active.Load()], func(a, b *loop) int { return cmp.Compare(a.count.Load(), b.count.Load()) })
 	c.home.Store(to)
+	c.client.SendValue = func(value, out []byte) ([]byte, int) { return c.home.Load().sendValue(c, value, out) }
 	c.client.Wake = func() { c.post((*loop).woken) }
 	c.client.Resume = func() { c.post((*loop).resume) }
 	c.client.Deliver = func(reply []byte) {

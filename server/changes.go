@@ -10,10 +10,8 @@ func (l *loop) passChanges() {
 	if d.Journal == nil || l.failure != nil {
 		return
 	}
-	end, seen := d.Journal.End(), l.context.Seen()
-	// A loop that has only read what is stored does not wait for the changes of
-	// the others.
-	if d.BeforeReplies != nil && end != l.stored && (seen >= end || seen > l.server.stored.Load()) {
+	end := d.Journal.End()
+	if l.mustStore(end) {
 		l.failure = d.BeforeReplies()
 		if l.failure != nil {
 			l.stop()
@@ -22,11 +20,37 @@ func (l *loop) passChanges() {
 		l.stored = end
 		l.server.stored.Store(end)
 	}
-	if feeders := l.server.feeders.Load(); feeders != nil && end != l.passed.Load() {
+	if feeders := l.feedersToTell(end); feeders != nil {
 		l.passed.Store(end)
 		l.feedAll()
-		passTo(*feeders, end)
+		passTo(feeders, end)
 	}
+}
+
+// changesPassed reports whether the replies so far may be sent without a call of passChanges.
+func (l *loop) changesPassed() bool {
+	log := l.server.dispatcher.Journal
+	if log == nil {
+		return true
+	}
+	end := log.End()
+	return l.failure == nil && !l.mustStore(end) && l.feedersToTell(end) == nil
+}
+
+// mustStore reports whether the replies must wait for BeforeReplies. end is the journal's end.
+// A loop that has only read what is stored does not wait for the changes of the others.
+func (l *loop) mustStore(end int64) bool {
+	seen := l.context.Seen()
+	return l.server.dispatcher.BeforeReplies != nil && end != l.stored && (seen >= end || seen > l.server.stored.Load())
+}
+
+// feedersToTell returns the loops that have replicas, or nil if this loop has
+// already passed them the changes up to end.
+func (l *loop) feedersToTell(end int64) []*loop {
+	if feeders := l.server.feeders.Load(); feeders != nil && end != l.passed.Load() {
+		return *feeders
+	}
+	return nil
 }
 
 // storeImported reports whether a connection's replies may be sent. If they

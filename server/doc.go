@@ -14,6 +14,8 @@
 // (governor.go). The loops share no lock for a request, and that of the append-only
 // file once a round.
 //
+// A large value may leave before the end of its round, straight from the store (direct.go).
+//
 // A change of keys is in the journal before its command releases the slots. Once a
 // round, before it sends replies, each loop passes the new changes on: the append-only
 // file writes them, and each loop sends them to the replicas whose connections it owns

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/spare"
+	"slotbench/internal/redis/resp"
 	"slotbench/server/command"
 	"slotbench/server/store"
 )
@@ -56,6 +57,8 @@ type loop struct {
 	expirer  *store.Expirer // nil: the store has none
 	stopped  bool
 	failure  error // error from BeforeReplies; once it is set, no reply may be sent
+
+	bulkHead [resp.MaxBulkHead]byte // scratch space of sendValue
 
 	noHousekeeping    bool         // no periodic work is due
 	wakeUps           atomic.Int64 // number of long waits that ended because of an event

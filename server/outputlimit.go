@@ -17,6 +17,11 @@ type OutputLimit struct {
 	SoftSeconds          int64
 }
 
+// below reports whether so many queued bytes exceed the hard or the soft limit.
+func (o OutputLimit) below(bytes int64) bool {
+	return (o.HardBytes > 0 && o.HardBytes < bytes) || (o.SoftBytes > 0 && o.SoftBytes < bytes)
+}
+
 // outputLimits maps the name of each client class to its limit in c. The
 // replica class has two names.
 func (c *Config) outputLimits() map[string]*OutputLimit {

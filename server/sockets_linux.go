@@ -135,7 +135,10 @@ type rawSocket struct {
 	remote netip.AddrPort
 }
 
-var _ socket = (*rawSocket)(nil)
+var (
+	_ socket      = (*rawSocket)(nil)
+	_ partsSender = (*rawSocket)(nil)
+)
 
 // acceptRaw accepts a pending connection on a listening socket. It returns nil
 // if there is none.
@@ -170,16 +173,37 @@ func (k *rawSocket) send(from []byte) int {
 	for {
 		n, _, errno := unix.RawSyscall6(unix.SYS_SENDTO, uintptr(k.fd),
 			uintptr(unsafe.Pointer(unsafe.SliceData(from))), uintptr(len(from)), unix.MSG_NOSIGNAL, 0, 0)
-		switch errno {
-		case 0:
-			return int(n)
-		case unix.EAGAIN:
-			return 0
-		case unix.EINTR:
-		default:
-			return connEnded
+		if errno != unix.EINTR {
+			return sendResult(n, errno)
 		}
 	}
+}
+
+func (k *rawSocket) sendParts(parts bulkParts) int {
+	var vectors [len(parts)]unix.Iovec
+	for i, part := range parts {
+		vectors[i].Base = unsafe.SliceData(part)
+		vectors[i].SetLen(len(part))
+	}
+	message := unix.Msghdr{Iov: &vectors[0]}
+	message.SetIovlen(len(vectors))
+	for {
+		n, _, errno := unix.RawSyscall(unix.SYS_SENDMSG, uintptr(k.fd), uintptr(unsafe.Pointer(&message)), unix.MSG_NOSIGNAL)
+		if errno != unix.EINTR {
+			return sendResult(n, errno)
+		}
+	}
+}
+
+// sendResult turns the results of a system call into that of socket.send.
+func sendResult(n uintptr, errno unix.Errno) int {
+	switch errno {
+	case 0:
+		return int(n)
+	case unix.EAGAIN:
+		return 0
+	}
+	return connEnded
 }
 
 func (k *rawSocket) close() { unix.Close(k.fd) }

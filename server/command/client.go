@@ -67,6 +67,11 @@ type Client struct {
 	// passed to Push so far. After UNSUBSCRIBE, for instance, a client would take
 	// a late message for the reply to its next command. The event loop clears it.
 	MessagesFirst bool
+	// SendValue tries to send a value as a bulk string at once, without a copy. out holds the
+	// client's earlier replies. If sentBytes is 0, nothing has changed. Otherwise, the unsent
+	// rest of the reply was appended to out. SendValue neither blocks, nor takes a lock, nor
+	// keeps value, so the value's slot may be locked. It may be nil.
+	SendValue func(value, out []byte) (_ []byte, sentBytes int)
 	// Wake makes the connection's event loop send the new bytes of
 	// Replica.Feed. Any goroutine may call it.
 	Wake func()

@@ -83,8 +83,12 @@ func (c *Context) lockFast(h *store.Hint, leave uint32) (b store.FastTable, ok b
 	return b, true
 }
 
-// FastGet runs a GET and appends its reply to out. If ok is false, nothing
-// has changed, and the caller must use Run.
+// LargeValueBytes is the size from which FastGet offers a value to Client.SendValue. In a
+// pipeline, each such value costs a system call, which is dearer than the copy of a smaller one.
+const LargeValueBytes = 64 << 10
+
+// FastGet runs a GET and appends its reply to out, except for what Client.SendValue
+// has sent. If ok is false, nothing has changed, and the caller must use Run.
 func (c *Context) FastGet(client *Client, h *store.Hint, text, out []byte) (_ []byte, ok bool) {
 	b, ok := c.lockFast(h, getNeedsRun)
 	if !ok {
@@ -99,28 +103,38 @@ func (c *Context) FastGet(client *Client, h *store.Hint, text, out []byte) (_ []
 		b.Unlock()
 		return out, false
 	}
-	before := len(out)
-	if found {
-		out = handler.AppendBulk(out, value)
-		c.hits++
-	} else {
-		out = resp.AppendNull(out, client.Proto)
-		c.misses++
-	}
-	nanos := int64(0)
-	if timed {
-		nanos = c.noteFastDuration(c.fast.get, start)
-	}
 	if c.alert.Load()&alertRecorded == 0 {
 		c.seen = seenAll // a replica's journal does not say which slots have changed
 	} else if c.seen != seenAll {
 		c.seen = max(c.seen, c.changedAt[h.Slot].Load())
 	}
-	b.ChargeRead(int64(len(text)), int64(len(out)-before), nanos)
+	before, sentBytes := len(out), 0
+	if len(value) >= LargeValueBytes && client.SendValue != nil { // after c.seen is set, which may forbid sending
+		began := c.Clock()
+		out, sentBytes = client.SendValue(value, out)
+		writing := c.Clock() - began // neither the statistics nor the slow log count the time of the network
+		start += writing
+		c.group.since += writing
+	}
+	if found {
+		if sentBytes == 0 {
+			out = handler.AppendBulk(out, value)
+		}
+		c.hits++
+	} else {
+		out = resp.AppendNull(out, client.Proto)
+		c.misses++
+	}
+	replyBytes := sentBytes + len(out) - before
+	nanos := int64(0)
+	if timed {
+		nanos = c.noteFastDuration(c.fast.get, start)
+	}
+	b.ChargeRead(int64(len(text)), int64(replyBytes), nanos)
 	b.Unlock()
 	c.fast.gets++
 	client.Last = c.fast.get
-	c.group.add(c.fast.get, client, nil, text, len(text)+len(out)-before)
+	c.group.add(c.fast.get, client, nil, text, len(text)+replyBytes)
 	return out, true
 }
 

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
@@ -224,4 +225,24 @@ func TestFastCommandsMindOnlyTheirSlot(t *testing.T) {
 	if !b.runFast("SET", "busy", "v") {
 		t.Error("the free slot has no fast path")
 	}
+}
+
+// TestSendingAValueIsNotSlow sends a value to a socket that takes a second.
+func TestSendingAValueIsNotSlow(t *testing.T) {
+	b := newTestContext(t, nil)
+	nanos := int64(0)
+	b.Clock = func() int64 { return nanos }
+	b.SetSlowLog(DefaultSlowMicros, DefaultSlowEntries)
+	b.Client.SendValue = func(value, out []byte) ([]byte, int) {
+		nanos += int64(time.Second)
+		return out, len(value)
+	}
+	b.runFast("GET", "k")
+	b.runFast("SET", "k", strings.Repeat("v", LargeValueBytes))
+	b.Mark()
+	if !b.runFast("GET", "k") || nanos == 0 || len(b.Out) > 0 {
+		t.Fatalf("the value was not sent: the reply has %d bytes", len(b.Out))
+	}
+	b.Check()
+	b.expect("SLOWLOG LEN", ":0\r\n")
 }

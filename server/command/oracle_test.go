@@ -117,11 +117,10 @@ func agree(line, want, got string, lasted time.Duration) bool {
 type side struct {
 	conn *peer.Conn
 	port string
-	// back matches the server's id and address. In replies, the matches are
-	// replaced with ID and ADDR, so that the replies of both servers can be
-	// compared.
-	back *regexp.Regexp
 	id   string
+	// address matches the server's address in a reply. A slot or a count may have the
+	// number of the port, so the port counts only behind a host or the field "port".
+	address *regexp.Regexp
 }
 
 func newSide(t *testing.T, addr string, cluster bool) *side {
@@ -132,11 +131,27 @@ func newSide(t *testing.T, addr string, cluster bool) *side {
 	}
 	_, port, _ := strings.Cut(addr, ":")
 	s.port = port
-	s.back = regexp.MustCompile(s.id)
-	if cluster { // otherwise, replies never contain the port, but may contain the same number
-		s.back = regexp.MustCompile(`(?:127\.0\.0\.1)?:?\b` + port + `\b(?:@\d+)?|` + s.id)
-	}
+	s.address = addressPattern(port)
 	return s
+}
+
+// addressPattern matches an address with this port. Its group is text that stays.
+func addressPattern(port string) *regexp.Regexp {
+	return regexp.MustCompile(`(?:127\.0\.0\.1)?:` + port + `@\d+|127\.0\.0\.1:` + port + `\b|(\$"(?:127\.0\.0\.1|port|)" :")` + port + `\b`)
+}
+
+// neutral replaces the server's id and address with ID and ADDR, so that the replies
+// of both servers can be compared.
+func (s *side) neutral(reply string) string {
+	return s.address.ReplaceAllString(strings.ReplaceAll(reply, s.id, "ID"), "${1}ADDR")
+}
+
+func TestASlotIsNotTakenForThePort(t *testing.T) {
+	s := &side{id: "abc", address: addressPattern("16383")}
+	got := s.neutral(`$"abc :16383@26383 0-16383" *[:"0" :"16383" *[$"127.0.0.1" :"16383"]]`)
+	if want := `$"ID ADDR 0-16383" *[:"0" :"16383" *[$"127.0.0.1" :"ADDR"]]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }
 
 var placeholder = regexp.MustCompile(`\b(?:ID|PORT)\b`)
@@ -174,12 +189,7 @@ func (s *side) askAll(t *testing.T, lines []string) (replies []string) {
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
 		}
-		replies = append(replies, s.back.ReplaceAllStringFunc(oneLine(v), func(own string) string {
-			if own == s.id {
-				return "ID"
-			}
-			return "ADDR"
-		}))
+		replies = append(replies, s.neutral(oneLine(v)))
 	}
 	return replies
 }

@@ -80,6 +80,9 @@ func AppendBulk[S ~string | ~[]byte](dst []byte, s S) []byte {
 	return append(dst, '\r', '\n')
 }
 
+// AppendBulkHead appends the first line of a bulk string of n bytes.
+func AppendBulkHead(dst []byte, n int) []byte { return appendLength(dst, '$', int64(n)) }
+
 // AppendSimple appends a simple string. s must not contain a line end.
 func AppendSimple[S ~string | ~[]byte](dst []byte, s S) []byte {
 	dst = append(dst, '+')
