@@ -32,6 +32,8 @@ type arrangement struct {
 	ports    map[[2]int]int
 	sources  map[int]sourceTraits
 	onBus    map[int]busTraits
+
+	takesAtOnce map[int]bool // by destination; see take.go
 }
 
 // arrangementLasts is the age at which the lasting checks are made again.
@@ -84,8 +86,14 @@ func (n *Nodes) arrange(ctx context.Context, moves []targets.Move, wanted target
 		return nil, err
 	}
 	a.sources = map[int]sourceTraits{}
+	a.takesAtOnce = map[int]bool{}
 	for _, b := range batches(moves) {
 		a.sources[b.From] = m.nodes[b.From].sourceTraits(ctx)
+		if _, known := a.takesAtOnce[b.To]; !known {
+			if a.takesAtOnce[b.To], err = m.nodes[b.To].takesAtOnce(ctx, a.onBus[b.To]); err != nil {
+				return nil, err
+			}
+		}
 		_, _ = m.nodes[b.To].databases(ctx) // it remembers a node that has only one
 	}
 	return n.withHiding(ctx, a)

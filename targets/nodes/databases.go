@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/serverinfo"
@@ -162,25 +164,31 @@ func (n *Nodes) countEverywhere(ctx context.Context, i int, slots []slot.Slot) (
 type inventory struct {
 	keys  []int64 // for each slot, in all databases together
 	runID known.Value[string]
+	later []*redisclient.Reply // to the commands that followed the counts
 }
 
-// inventory counts the keys of a few slots. It needs one round trip if the node
-// has one database.
-func (n node) inventory(ctx context.Context, slots []slot.Slot) (inventory, error) {
-	commands := [][]any{{"INFO", "server"}}
-	for _, s := range slots {
-		commands = append(commands, countCommand(s))
+// inventory counts the keys of a few slots, and then sends further commands. It needs one
+// round trip if the node has one database.
+func (n node) inventory(ctx context.Context, slots []slot.Slot, further ...[]any) (inventory, error) {
+	keys := make([]int64, len(slots))
+	if err := n.addOtherDatabases(ctx, slots, keys); err != nil {
+		return inventory{}, err
 	}
+	commands := slices.Concat([][]any{{"INFO", "server"}}, lists.Map(slots, countCommand), further)
 	answers, err := n.pipeline(ctx, CallTimeout, commands)
 	if err != nil {
 		return inventory{}, err
 	}
-	keys, err := n.counted(answers[1:], slots)
+	info, counts, later := answers[0], answers[1:1+len(slots)], answers[1+len(slots):]
+	inFirst, err := n.counted(counts, slots)
 	if err != nil {
 		return inventory{}, err
 	}
-	text, _ := answers[0].Text() // without INFO, the run id is unknown
-	return inventory{keys, serverinfo.Parse(text).Text("run_id")}, n.addOtherDatabases(ctx, slots, keys)
+	for i := range keys {
+		keys[i] += inFirst[i]
+	}
+	text, _ := info.Text() // without INFO, the run id is unknown
+	return inventory{keys, serverinfo.Parse(text).Text("run_id"), later}, nil
 }
 
 // checkDatabases returns an error if the slots have keys at one node in a

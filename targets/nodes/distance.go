@@ -13,6 +13,9 @@ import (
 // each of them. A small batch then harms the clients that it should spare. So a batch may
 // block its source for defaultMaxBlock, however many keys that is.
 
+// farAway is the round trip from which the network takes longer than a paced batch, and its jitter would pass for a slow one.
+const farAway = time.Millisecond
+
 // distantWork takes about defaultMaxBlock even if it consists of collections.
 const distantWork = 2 * longWork
 
@@ -75,8 +78,8 @@ func Batches(keys, bytes int64, roundTrip time.Duration) (fewest, most int64) {
 // The round trips that open a slot and hand it over. Replicas, further databases and slots that
 // may be marked (marks.go) add some; TestMoverKeepsItsName lists the usual ones.
 const (
-	fewestFixedTrips = 9
-	mostFixedTrips   = 24
+	fewestFixedTrips = 7
+	mostFixedTrips   = 22
 )
 
 // OpenTrips returns for how many round trips a slot is open if it moves key by key with the default

@@ -9,7 +9,7 @@ import (
 )
 
 // Small slots are opened, checked and handed over in groups, with one write for all of them.
-// Otherwise the dozen round trips of a slot would take longer than moving its keys.
+// Otherwise the ten round trips of a slot would take longer than moving its keys.
 //
 // But scripts and commands with several keys fail in an open slot. So a group gets only as
 // many keys as move in a small multiple of the time that opening and handing over take, for
@@ -18,11 +18,9 @@ import (
 const (
 	// MaxOpenSlots is the largest number of slots that one source has open.
 	MaxOpenSlots = 32
-	// The destination tells every node of each slot that it takes, and these read all such
-	// messages before they serve a client again: for 3 ms after 32 slots.
-	pacedSlots = 8
-	// From this distance on, such moments are so far apart that twice as many keep the p99.
-	farAway = time.Millisecond
+	// pacedSlots is that number if the moves spare the clients. Larger groups would stay open
+	// for longer, and hardly shorten the whole move.
+	pacedSlots = 16
 
 	// The time for a group's keys, as a multiple of the rest of its open time.
 	unpacedStretch = 6
@@ -48,8 +46,9 @@ func newGrouping(paced bool, distance time.Duration) grouping {
 	case !paced:
 		g.slots = MaxOpenSlots
 		g.stretch = unpacedStretch
-	case distance >= farAway:
-		g.slots = 2 * pacedSlots
+	case distance < farAway:
+		// A limit on the rate would keep a full first group open for long. Nearby, a few small ones cost little.
+		g.work = firstGroupWork / 4
 	}
 	return g
 }

@@ -27,23 +27,20 @@ const noReplicas = "NOREPLICAS"
 func (m *mover) handOver(ctx context.Context, moving []*movingSlot) (failed int, err error) {
 	moves := lists.Map(moving, func(p *movingSlot) targets.Move { return p.Move })
 	from, to := m.nodes[moves[0].From], m.nodes[moves[0].To]
-	left, err := m.countBoth(ctx, moves)
+	now, err := m.examinePair(ctx, moves) // as late as possible, since another tool may begin at any moment
 	if err != nil {
 		return 0, err
 	}
-	view, atOnce := m.awaitOthers(ctx, moves) // as late as possible, since another tool may begin at any moment
-	if !atOnce {
-		if left, err = m.countBoth(ctx, moves); err != nil {
-			return 0, err
-		}
-		if view, err = from.view(ctx); err != nil {
+	if !m.seesNoOthers(moves[0], now.source, now.destination, map[openSlot]time.Time{}) {
+		m.awaitOthers(ctx, moves)
+		if now, err = m.examinePair(ctx, moves); err != nil {
 			return 0, err
 		}
 	}
-	if failed, err := checkUnmoved(from, view, moves, to.ID); err != nil {
+	if failed, err := checkUnmoved(from, now.source, moves, to.ID); err != nil {
 		return failed, err
 	}
-	for i, keys := range left {
+	for i, keys := range now.left {
 		if keys > 0 {
 			return i, fmt.Errorf("%s still holds %d keys of the slot", from.Addr(), keys)
 		}
@@ -53,7 +50,7 @@ func (m *mover) handOver(ctx context.Context, moving []*movingSlot) (failed int,
 	if err != nil {
 		return 0, err
 	}
-	if failed, err := to.setSlots(ctx, moves, "NODE", to.ID); err != nil {
+	if failed, err := m.take(ctx, moves); err != nil {
 		if IsErrorReply(err) { // otherwise the destination may have taken the slot
 			undo()
 		}
@@ -67,22 +64,43 @@ func (m *mover) handOver(ctx context.Context, moving []*movingSlot) (failed int,
 	return m.announce(ctx, moves)
 }
 
-// countBoth returns the keys left at the source. It asks the destination too, to notice a restart.
-func (m *mover) countBoth(ctx context.Context, moves []targets.Move) (left []int64, err error) {
-	if left, err = m.count(ctx, m.nodes[moves[0].From], moves); err != nil {
-		return nil, err
-	}
-	_, err = m.count(ctx, m.nodes[moves[0].To], moves[:1])
-	return left, err
+// pairState is what the two nodes of some moves say just before a handover.
+type pairState struct {
+	source, destination View
+	left                []int64 // the keys that the source still has in each slot
 }
 
-// count returns the number of keys that a node holds in the slots of moves, in
-// all databases. It fails if the node has restarted since it was last counted:
-// connections are renewed silently, and an empty node looks like a finished one.
-func (m *mover) count(ctx context.Context, n node, moves []targets.Move) ([]int64, error) {
-	now, err := n.inventory(ctx, Batch{Moves: moves}.slots())
+// examinePair asks the destination, and then the source. Each takes one round trip.
+func (m *mover) examinePair(ctx context.Context, moves []targets.Move) (now pairState, err error) {
+	if _, now.destination, err = m.countAndView(ctx, m.nodes[moves[0].To], nil); err != nil { // to notice a restart
+		return now, err
+	}
+	now.left, now.source, err = m.countAndView(ctx, m.nodes[moves[0].From], moves)
+	return now, err
+}
+
+// countAndView is like count, and also returns the node's view from after the count.
+func (m *mover) countAndView(ctx context.Context, n node, moves []targets.Move) ([]int64, View, error) {
+	now, err := m.inventory(ctx, n, moves, []any{"CLUSTER", "NODES"})
 	if err != nil {
-		return nil, err
+		return nil, View{}, err
+	}
+	view, err := n.viewIn(now.later[0])
+	return now.keys, view, err
+}
+
+// count returns the number of keys that a node holds in the slots of moves, in all databases.
+func (m *mover) count(ctx context.Context, n node, moves []targets.Move) ([]int64, error) {
+	now, err := m.inventory(ctx, n, moves)
+	return now.keys, err
+}
+
+// inventory is node.inventory, but fails if the node has restarted since it was last counted:
+// connections are renewed silently, and an empty node looks like a finished one.
+func (m *mover) inventory(ctx context.Context, n node, moves []targets.Move, further ...[]any) (inventory, error) {
+	now, err := n.inventory(ctx, Batch{Moves: moves}.slots(), further...)
+	if err != nil {
+		return inventory{}, err
 	}
 	before, errBefore := m.runIDs[n.ID].Get()
 	after, errAfter := now.runID.Get()
@@ -90,9 +108,9 @@ func (m *mover) count(ctx context.Context, n node, moves []targets.Move) ([]int6
 		m.runIDs[n.ID] = known.Is(after)
 	}
 	if errBefore == nil && errAfter == nil && before != after {
-		return nil, fmt.Errorf("%s has restarted during the move, and has lost the keys that it had not saved", n.Addr())
+		return inventory{}, fmt.Errorf("%s has restarted during the move, and has lost the keys that it had not saved", n.Addr())
 	}
-	return now.keys, nil
+	return now, nil
 }
 
 // announce tells the source and all other primaries that the destination owns

@@ -40,12 +40,16 @@ func lanesOf(moves []targets.Move, parallel bool) (lanes [][]targets.Move) {
 // requestTime is about how long a node works on one request of a paced move.
 const requestTime = 300 * time.Microsecond
 
-// lanesAtOnce returns how many lanes may have slots open at the same time. Paced ones overlap
-// only to hide the network. More would queue at their destination, and a source that waits in
-// MIGRATE serves no client. The destination then rests while a source encodes and deletes keys.
+// nearbyLanes is how many paced lanes overlap even without a network to hide. The destination does
+// about a tenth of a MIGRATE's work, so two sources seldom meet there.
+const nearbyLanes = 2
+
+// lanesAtOnce returns how many lanes may have slots open at the same time. A source that waits in
+// MIGRATE serves no client, so paced ones must not queue at their destination. Further lanes
+// therefore overlap only to hide the network.
 func (m *mover) lanesAtOnce(lanes int) int {
 	if m.how.Share > 0 {
-		return min(lanes, 1+int(m.distance()/requestTime))
+		return min(lanes, max(nearbyLanes, 1+int(m.distance()/requestTime)))
 	}
 	return lanes
 }

@@ -25,10 +25,13 @@ import (
 
 var keepingReleases = regexp.MustCompile(`^redis 7\.(0\.(1[3-9]|[2-9]\d)|2\.[0-3])$`)
 
-// busTraits says how a message of the source that lacks a slot misleads a destination.
+// busTraits says how a server uses the cluster bus.
 type busTraits struct {
+	// How a message of the source that lacks a slot misleads it as a destination:
 	keepsMarks   bool // it marks the slot, and keeps the mark
 	takesImports bool // it takes the slot if it is importing it
+
+	broadcastsEachSlot bool // see take.go
 }
 
 func (n node) busTraits(ctx context.Context) (busTraits, error) {
@@ -40,7 +43,12 @@ func (n node) busTraits(ctx context.Context) (busTraits, error) {
 		return busTraits{}, err
 	}
 	name, version := info.Product()
-	return busTraits{keepsMarks: keepingReleases.MatchString(name + " " + version), takesImports: info.Traits().TakesImports}, nil
+	release := name + " " + version
+	return busTraits{
+		keepsMarks:         keepingReleases.MatchString(release),
+		takesImports:       info.Traits().TakesImports,
+		broadcastsEachSlot: eagerReleases.MatchString(release),
+	}, nil
 }
 
 // busTraitsOf returns the traits of the sources and destinations of moves.
@@ -75,11 +83,10 @@ func (g *busGuard) clearMarks(ctx context.Context, b *bus, pair Batch, moves []t
 	if err := awaitEpochs(ctx, g.nodes, targets.Move{From: pair.From, To: pair.From}); err != nil { // its epoch is about to rise
 		return nil, err
 	}
-	view, atOnce := g.all.plainMover(g.nodes, targets.Migration{}).awaitOthers(ctx, pair.Moves)
-	if !atOnce {
-		if view, err = source.view(ctx); err != nil {
-			return nil, err
-		}
+	g.all.plainMover(g.nodes, targets.Migration{}).awaitOthers(ctx, pair.Moves)
+	view, err := source.view(ctx)
+	if err != nil {
+		return nil, err
 	}
 	own := lists.Where(moves, func(m targets.Move) bool { return m.From == pair.From })
 	if failed, err := checkUnmoved(source, view, own, ""); err != nil {
@@ -273,15 +280,20 @@ func (n node) transact(ctx context.Context, commands [][]any) error {
 	if redisclient.HasCode(answers[len(commands)].Err(), "EXECABORT") {
 		return errMarksStay
 	}
-	err = redisclient.Batch(answers).Err()
-	results, _ := answers[len(commands)].Slice()
+	if err := transactionError(answers); err != nil {
+		return fmt.Errorf("node %s: announce its slots: %w", n.Addr(), err)
+	}
+	return nil
+}
+
+// transactionError returns the errors in some replies, of which the last is that to EXEC.
+func transactionError(answers []*redisclient.Reply) error {
+	err := redisclient.Batch(answers).Err()
+	results, _ := answers[len(answers)-1].Slice()
 	for _, result := range results {
 		if refusal, is := result.(error); is {
 			err = errors.Join(err, refusal)
 		}
 	}
-	if err != nil {
-		return fmt.Errorf("node %s: announce its slots: %w", n.Addr(), err)
-	}
-	return nil
+	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"slotbench/internal/base/await"
@@ -53,8 +52,7 @@ type openSlot struct {
 }
 
 // awaitOthers waits until nobody else moves slots from or to the two nodes of
-// our moves. Abandoned slots do not count. If its first look finds none, it reports
-// atOnce, and returns the source's view, which it has read last.
+// our moves. Abandoned slots do not count.
 //
 // A node that takes a slot gets a new epoch, and the claim with the highest
 // epoch decides who owns a slot. Suppose that another tool is moving a
@@ -64,42 +62,46 @@ type openSlot struct {
 //
 // The other tool would lose its slot in this way if our destination took a slot
 // now. We would lose ours if our source took a slot from somebody else.
-func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) (view View, atOnce bool) {
-	waited := false
-	begun, seen := time.Now(), map[openSlot]time.Time{}
-	for ; ctx.Err() == nil && time.Since(begun) < othersLimit; _ = await.Pause(ctx, settlePoll) {
-		openNow := false
-		now := shares{from: moves[0].From, to: moves[0].To}
-		for side, i := range slices.Backward([]int{now.from, now.to}) {
-			var err error
-			if view, err = m.nodes[i].view(ctx); err != nil {
-				return view, false // the next command to the node reports the error
-			}
-			own, _ := view.Primary(view.Myself)
-			now.owned[side] = own.Owned
-			for s, peer := range view.Open {
-				one := openSlot{view.Myself, peer, s}
-				if _, ours := m.shared.opened.Load(s); ours || m.all.isAbandoned(one) {
-					continue
-				}
-				if seen[one].IsZero() {
-					seen[one] = time.Now()
-				}
-				if time.Since(seen[one]) > abandonedAfter {
-					m.all.markAbandoned(one)
-				} else {
-					openNow = true
-				}
-			}
+func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) {
+	seen := map[openSlot]time.Time{}
+	for begun := time.Now(); ctx.Err() == nil && time.Since(begun) < othersLimit; _ = await.Pause(ctx, settlePoll) {
+		destination, err := m.nodes[moves[0].To].view(ctx)
+		if err != nil {
+			return // the next command to the node reports the error
 		}
-		movedSince := now.againstOurMoves(m.shares)
-		m.shares = now
-		if m.all.othersAreQuiet(openNow || movedSince) {
-			return view, !waited
+		source, err := m.nodes[moves[0].From].view(ctx)
+		if err != nil || m.seesNoOthers(moves[0], source, destination, seen) {
+			return
 		}
-		waited = true
 	}
-	return view, false
+}
+
+// seesNoOthers reports whether the views of a move's two nodes, and the earlier ones, show no other tool
+// at work. seen holds the time at which each foreign slot was first found open, and gains the new ones.
+func (m *mover) seesNoOthers(move targets.Move, source, destination View, seen map[openSlot]time.Time) bool {
+	openNow := false
+	now := shares{from: move.From, to: move.To}
+	for side, view := range []View{source, destination} {
+		own, _ := view.Primary(view.Myself)
+		now.owned[side] = own.Owned
+		for s, peer := range view.Open {
+			one := openSlot{view.Myself, peer, s}
+			if _, ours := m.shared.opened.Load(s); ours || m.all.isAbandoned(one) {
+				continue
+			}
+			if seen[one].IsZero() {
+				seen[one] = time.Now()
+			}
+			if time.Since(seen[one]) > abandonedAfter {
+				m.all.markAbandoned(one)
+			} else {
+				openNow = true
+			}
+		}
+	}
+	movedSince := now.againstOurMoves(m.shares)
+	m.shares = now
+	return m.all.othersAreQuiet(openNow || movedSince)
 }
 
 // shares holds the slots that a source and a destination own, as each says itself.

@@ -23,6 +23,15 @@ func TestOnlyMovesToOneNodeOverlap(t *testing.T) {
 	}
 }
 
+func TestPacedSourcesOverlapByTheirDistance(t *testing.T) {
+	for distance, want := range map[time.Duration]int{30 * time.Microsecond: 2, 700 * time.Microsecond: 3, 20 * time.Millisecond: 4} {
+		m := mover{how: targets.Migration{Share: 0.5}, sources: map[int]sourceTraits{0: {distance: distance}}}
+		if got := m.lanesAtOnce(4); got != want {
+			t.Errorf("at a distance of %v, %d of 4 sources work at once, want %d", distance, got, want)
+		}
+	}
+}
+
 // A node works for 1 ms on each request. The time on the network is a rest for it.
 func TestRestsKeepTheShare(t *testing.T) {
 	const ms = time.Millisecond

@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -29,6 +30,19 @@ func (n *Nodes) View(ctx context.Context, i int) (View, error) {
 }
 
 func (n node) view(ctx context.Context) (View, error) { return n.reader().View(ctx, n.Host) }
+
+// viewIn returns the view in the node's reply to CLUSTER NODES.
+func (n node) viewIn(reply *redisclient.Reply) (View, error) {
+	var view View
+	text, err := reply.Text()
+	if err == nil {
+		view, err = clusternodes.ParseView(text, n.Host)
+	}
+	if err != nil {
+		return View{}, fmt.Errorf("node %s: CLUSTER NODES: %w", n.Addr(), err)
+	}
+	return view, nil
+}
 
 // OwnSlots returns the number of slots into which the cluster divides its keys.
 // Only the reference server can differ from the protocol's slot count.

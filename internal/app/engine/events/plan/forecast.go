@@ -33,7 +33,7 @@ type Volume struct{ Keys, Bytes float64 }
 const (
 	moveCheckTrips = 120 // sizes and owners, before and after the load
 	passTrips      = 55  // the mover's checks in each pass
-	groupTrips     = 25  // to open a group of slots and hand it over
+	groupTrips     = 23  // to open a group of slots and hand it over
 	atomicTrips    = 8
 	rollbackTrips  = 60 // besides the pass or the failover that it makes
 	failoverTrips  = 55
