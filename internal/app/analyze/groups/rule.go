@@ -40,7 +40,7 @@ var spellings = map[string]Kind{
 
 // The limits of a rule.
 const (
-	maxPatterns = 1000    // each key is held against one after the other
+	maxPatterns = 1000    // a key is held against all that begin with a wildcard
 	maxDatabase = 1 << 16 // groups are kept in slices
 )
 
@@ -59,6 +59,7 @@ type Rule struct {
 	Nodes *Nodes
 
 	patterns [][]byte
+	index    glob.Index // of patterns
 }
 
 // Parse returns the rule for the values of --group-by, or nil if there are none.
@@ -79,6 +80,7 @@ func Parse(values []string) (*Rule, error) {
 			return nil, fmt.Errorf("--group-by: want at most %d patterns", maxPatterns)
 		case kind == Pattern && !slices.Contains(values[:i], value):
 			r.patterns = append(r.patterns, []byte(value))
+			r.index.Add([]byte(value))
 		}
 		r.Kind = kind
 	}
@@ -126,10 +128,8 @@ func (r *Rule) Of(k *keyset.Key) int {
 
 // OfName returns the group of the first pattern that matches a name. The last group has all other names.
 func (r *Rule) OfName(name []byte) int {
-	for i, pattern := range r.patterns {
-		if glob.Match(pattern, name) {
-			return 1 + i
-		}
+	if i, found := r.index.First(name); found {
+		return 1 + i
 	}
 	return 1 + len(r.patterns)
 }
