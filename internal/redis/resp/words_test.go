@@ -24,6 +24,8 @@ func TestSplitWords(t *testing.T) {
 		{`'\'' '\n'`, []string{"'", `\n`}, true},
 		{`foo"bar baz"`, []string{"foobar baz"}, true},
 		{`a\nb`, []string{`a\nb`}, true},
+		{`"a" "b\"c" "it's" "d\\" "e"`, []string{"a", `b"c`, "it's", `d\`, "e"}, true},
+		{`"`, nil, false},
 		{`"open`, nil, false},
 		{`'open`, nil, false},
 		{`"end\"`, nil, false},
