@@ -14,6 +14,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"io"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -113,11 +114,7 @@ func (k LogKey) MarshalJSON() ([]byte, error) { return k.append(nil), nil }
 // append appends the JSON form of a key to dst. It must be fast, because most
 // of a log consists of keys.
 func (k LogKey) append(dst []byte) []byte {
-	dst = appendText(append(dst, `{"key":`...), k.Name)
-	if !utf8.Valid(k.Name) {
-		dst = append(dst, `,"key_base64":"`...)
-		dst = append(base64.StdEncoding.AppendEncode(dst, k.Name), '"')
-	}
+	dst = appendName(append(dst, `{"key":`...), k.Name)
 	if k.Sum != 0 {
 		dst = append(strconv.AppendUint(append(dst, `,"sum":"`...), k.Sum, 16), '"')
 	}
@@ -137,19 +134,22 @@ func (k LogKey) append(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// appendText appends text to dst as a JSON string. Invalid UTF-8 becomes
-// U+FFFD.
-func appendText(dst, text []byte) []byte {
-	plain := true
-	for _, b := range text {
-		printable := b >= ' ' && b < utf8.RuneSelf
-		plain = plain && printable && b != '"' && b != '\\'
+// appendName appends a key's name to dst as a JSON string. Invalid UTF-8 becomes
+// U+FFFD there, so such a name follows once more, in Base64.
+func appendName(dst, name []byte) []byte {
+	if !slices.ContainsFunc(name, needsEncoder) {
+		return append(append(append(dst, '"'), name...), '"')
 	}
-	if plain {
-		return append(append(append(dst, '"'), text...), '"')
+	dst = append(dst, admin.Marshal(string(name))...)
+	if !utf8.Valid(name) {
+		dst = append(dst, `,"key_base64":"`...)
+		dst = append(base64.StdEncoding.AppendEncode(dst, name), '"')
 	}
-	return append(dst, admin.Marshal(string(text))...)
+	return dst
 }
+
+// needsEncoder reports whether a byte may not simply be copied into a JSON string.
+func needsEncoder(b byte) bool { return b < ' ' || b >= utf8.RuneSelf || b == '"' || b == '\\' }
 
 // UnmarshalJSON parses the JSON form of a key.
 func (k *LogKey) UnmarshalJSON(text []byte) error {

@@ -178,7 +178,7 @@ func (f file) keys(ctx context.Context, c *copying, in io.Reader) error {
 			continue
 		}
 		t, version, value := s.Kept()
-		payload = rdb.AppendPayload(payload[:0], t, version, value)
+		payload = rdb.AppendPayload(payload[:0], t, rdb.WidestVersion(t, version), value)
 		if err := sink.put(e.Key, payload, e.ExpireMillis); err != nil {
 			return err
 		}

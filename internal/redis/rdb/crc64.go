@@ -70,6 +70,12 @@ func tableCRC64(crc uint64, p []byte) uint64 {
 			crcTables[1][byte(crc>>48)] ^ crcTables[0][crc>>56]
 		p = p[8:]
 	}
+	if len(p) >= 4 {
+		crc ^= uint64(binary.LittleEndian.Uint32(p))
+		crc = crcTables[3][byte(crc)] ^ crcTables[2][byte(crc>>8)] ^
+			crcTables[1][byte(crc>>16)] ^ crcTables[0][byte(crc>>24)] ^ crc>>32
+		p = p[4:]
+	}
 	for _, b := range p {
 		crc = crcTables[0][byte(crc)^b] ^ crc>>8
 	}

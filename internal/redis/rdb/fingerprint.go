@@ -1,6 +1,9 @@
 package rdb
 
-import "math"
+import (
+	"math"
+	"sync"
+)
 
 // Fingerprint identifies a value, whatever its encoding, the order of its members
 // and the server that has dumped it. It is the same in every process, and logs
@@ -17,16 +20,38 @@ type Fading struct {
 	LastMillis  int64  `json:"last_ms"`
 }
 
+// fingerprinter is the memory that one call of FingerprintOf needs.
+type fingerprinter struct {
+	printer printer
+	window  window
+}
+
+// fingerprinters holds those that are not in use. A copy takes the fingerprint of every key,
+// and would otherwise make garbage for each.
+var fingerprinters = sync.Pool{New: func() any { return new(fingerprinter) }}
+
+// kindSums holds the checksum of each kind's name.
+var kindSums = func() (sums [len(kindNames)]uint64) {
+	for kind, name := range kindNames {
+		sums[kind] = CRC64(0, []byte(name))
+	}
+	return sums
+}()
+
 // FingerprintOf returns the fingerprint of the value in a DUMP payload.
 func FingerprintOf(payload []byte) Fingerprint {
-	p := printer{kind: KindOf(payload)}
+	f := fingerprinters.Get().(*fingerprinter)
+	defer fingerprinters.Put(f)
+	defer f.window.dropLargeBuffers()
+	p := &f.printer
+	*p = printer{kind: KindOf(payload)}
 	if p.kind == Stream {
 		payload = Older(payload)
 	}
-	if WalkDump(&p, payload) != nil {
+	if f.window.walkDump(p, payload) != nil {
 		return Fingerprint{}
 	}
-	finish := func(sum uint64) uint64 { return max(1, stir(sum, CRC64(0, []byte(p.kind.String())))) }
+	finish := func(sum uint64) uint64 { return max(1, stir(sum, kindSums[p.kind])) }
 	if p.fading != nil {
 		p.fading.Lasting = finish(p.sum - p.expiring)
 	}

@@ -11,11 +11,13 @@ func dumpOfTexts(t Type, count int, texts ...string) []byte {
 	return d.End()
 }
 
-// TestFingerprint holds a sum that stored logs depend on.
+// storedHashSum is the fingerprint of the hash a=1 b=2. Stored logs depend on it.
+const storedHashSum uint64 = 0x424e76196f26e38a
+
 func TestFingerprint(t *testing.T) {
 	hash := FingerprintOf(dumpOfTexts(TypeHash, 2, "a", "1", "b", "2"))
-	if want := uint64(0x424e76196f26e38a); hash.Sum != want {
-		t.Errorf("the sum is %#x, want %#x", hash.Sum, want)
+	if hash.Sum != storedHashSum {
+		t.Errorf("the sum is %#x, want %#x", hash.Sum, storedHashSum)
 	}
 	if other := FingerprintOf(dumpOfTexts(TypeHash, 2, "b", "2", "a", "1")); other != hash {
 		t.Error("the order of fields changes the fingerprint")
@@ -50,6 +52,39 @@ func TestFingerprintOfExpiringFields(t *testing.T) {
 	} {
 		if got := written.Becomes(test.later, test.now, 5); got != test.want {
 			t.Errorf("%+v at %d: %v, want the opposite", test.later, test.now, got)
+		}
+	}
+}
+
+// TestFingerprintsShareNothing guards the memory that FingerprintOf uses again.
+func TestFingerprintsShareNothing(t *testing.T) {
+	expiring := BeginDump(nil, typeHashExpiring0)
+	expiring.Count(1)
+	expiring.Count(5000)
+	expiring.Text([]byte("field"))
+	expiring.Text([]byte("value"))
+	withExpiry := expiring.End()
+	first := FingerprintOf(withExpiry)
+	want := *first.Fading
+
+	unfinished := dumpOfTexts(TypeHash, 2, "a", "1", "field without a value")
+	if got := FingerprintOf(unfinished); got != (Fingerprint{}) {
+		t.Errorf("a damaged value has the fingerprint %+v", got)
+	}
+	if got := FingerprintOf(dumpOfTexts(TypeHash, 2, "a", "1", "b", "2")); got != (Fingerprint{Sum: storedHashSum}) {
+		t.Errorf("after other values, the fingerprint is %+v", got)
+	}
+	if again := FingerprintOf(withExpiry); again.Fading == first.Fading || *again.Fading != want || *first.Fading != want {
+		t.Errorf("got %+v and %+v, want two copies of %+v", first.Fading, again.Fading, want)
+	}
+}
+
+func BenchmarkFingerprint(b *testing.B) {
+	payload := dumpOfTexts(TypeHash, 2, "a", "1", "b", "2")
+	b.ReportAllocs()
+	for b.Loop() {
+		if FingerprintOf(payload).Sum != storedHashSum {
+			b.Fatal("wrong fingerprint")
 		}
 	}
 }

@@ -79,11 +79,10 @@ func listpacked(w *window, p []byte, v Visitor) (elements int) {
 		w.fail(ErrFormat)
 		return 0
 	}
-	var scratch [maxIntegerBytes]byte
 	for at := listpack.First; at < listpack.End(p); elements++ {
 		var e listpack.Value
 		e, at = listpack.Read(p, at)
-		v.Text(e.Bytes(scratch[:]))
+		v.Text(e.Bytes(w.number[:]))
 	}
 	return elements
 }
@@ -103,14 +102,13 @@ func intset(w *window, p []byte, v Visitor) (elements int) {
 		w.fail(ErrFormat)
 		return 0
 	}
-	var scratch [maxIntegerBytes]byte
 	for before := int64(0); len(members) > 0; elements++ {
 		member := littleEndian(members[:width])
 		if elements > 0 && member <= before {
 			w.fail(ErrFormat)
 			return elements
 		}
-		v.Text(strconv.AppendInt(scratch[:0], member, 10))
+		v.Text(strconv.AppendInt(w.number[:0], member, 10))
 		before, members = member, members[width:]
 	}
 	return elements

@@ -18,19 +18,25 @@ const (
 // with a type that only one product has.
 func Widen(payload []byte) {
 	t, version, _ := splitPayload(payload)
-	oldest := uint16(0)
-	switch {
-	case t <= typeStream && t != typeModule && t != typeModule2:
-		oldest = versionOfRedis5
-	case t > typeStream && t <= TypeStream2:
-		oldest = versionOfRedis70
-	case t == TypeSetListpack || t == typeStream3:
-		oldest = versionOfRedis72
-	}
+	oldest := WidestVersion(t, version)
 	sumAt := len(payload) - crcBytes
-	if oldest > 0 && oldest < version && CRC64(0, payload[:sumAt]) == binary.LittleEndian.Uint64(payload[sumAt:]) {
+	if oldest < version && CRC64(0, payload[:sumAt]) == binary.LittleEndian.Uint64(payload[sumAt:]) {
 		appendFooter(payload[:len(payload)-footerBytes], 0, oldest) // overwrites the old footer
 	}
+}
+
+// WidestVersion returns the version that Widen gives to a payload. Whoever makes a payload with
+// it saves the two checksums that Widen would compute.
+func WidestVersion(t Type, version uint16) uint16 {
+	switch {
+	case t <= typeStream && t != typeModule && t != typeModule2:
+		return min(version, versionOfRedis5)
+	case t > typeStream && t <= TypeStream2:
+		return min(version, versionOfRedis70)
+	case t == TypeSetListpack || t == typeStream3:
+		return min(version, versionOfRedis72)
+	}
+	return version
 }
 
 // Older converts a DUMP payload of Redis 7.2 or later, or of Valkey, to a form

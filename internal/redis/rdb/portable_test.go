@@ -125,3 +125,22 @@ func TestKeptWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestWidestVersion(t *testing.T) {
+	for _, test := range []struct {
+		kind          Type
+		version, want uint16
+	}{
+		{TypeString, 12, 9},
+		{TypeString, 6, 6}, // a version is never raised
+		{TypeString, ValkeyVersion, 9},
+		{TypeHashListpack, 12, 10},
+		{TypeSetListpack, ValkeyVersion, 11},
+		{typeModule2, 12, 12},
+		{TypeHashExpiring, ValkeyVersion, ValkeyVersion}, // the number means another type to Redis
+	} {
+		if got := WidestVersion(test.kind, test.version); got != test.want {
+			t.Errorf("type %d of version %d: got %d, want %d", test.kind, test.version, got, test.want)
+		}
+	}
+}

@@ -66,9 +66,7 @@ func (r *Reader) Read(v *Value) error {
 		return r.Fail(r.s.unknown("value type", byte(t)))
 	}
 	l.walk(w, (*collector)(v))
-	if cap(w.long)+cap(w.decoded) > 4*windowBytes {
-		w.long, w.decoded = nil, nil
-	}
+	w.dropLargeBuffers()
 	if w.err != nil {
 		return r.s.failure()
 	}

@@ -47,13 +47,16 @@ func Walk(v Visitor, t Type, version uint16, p []byte) (kind Kind, size int, err
 
 // WalkDump passes the elements in a DUMP payload to v. It does not verify the
 // checksum.
-func WalkDump(v Visitor, payload []byte) error {
+func WalkDump(v Visitor, payload []byte) error { return new(window).walkDump(v, payload) }
+
+// walkDump is WalkDump with the buffers of a window.
+func (w *window) walkDump(v Visitor, payload []byte) error {
 	t, version, value := splitPayload(payload)
 	if value == nil {
 		return ErrChecksum
 	}
-	_, size, err := Walk(v, t, version, value)
-	if err == nil && size != len(value) {
+	err := w.walkBytes(v, layoutOf(t, version), value)
+	if err == nil && w.at != len(value) {
 		err = ErrFormat
 	}
 	return err

@@ -36,6 +36,8 @@ type window struct {
 	decoded []byte // the last string that had to be decoded
 	long    []byte // the last bytes that did not fit into buf
 
+	number [maxIntegerBytes]byte // the text of the last integer in a packed value
+
 	summing bool
 	sum     uint64 // checksum of the stream before buf
 
@@ -43,6 +45,13 @@ type window struct {
 	limit     int    // recording stops beyond this length
 	from      int    // start of the recorded bytes in buf
 	recorded  []byte // recorded bytes before buf
+}
+
+// dropLargeBuffers frees the memory that a huge value has needed.
+func (w *window) dropLargeBuffers() {
+	if cap(w.long)+cap(w.decoded) > 4*windowBytes {
+		w.long, w.decoded = nil, nil
+	}
 }
 
 // recordUpTo starts to keep the bytes that are read, and gives up once it has copied more than limit bytes.
