@@ -173,6 +173,10 @@ func TestGroupsOfASampledScan(t *testing.T) {
 	}
 	expectGate(t, "", "passed", "keys", server.url, "--gate", "small:*: no-ttl < 0.01%")
 	expectGate(t, "", "failed", "top", server.url, "--gate", "small:*: no-ttl <= 0%")
+
+	// A sample that happens to meet the one key without a TTL gets the exact answer. So that key
+	// goes, and one outside the pattern keeps the server's own count from confirming the guesses.
+	server.lua(`r('EXPIRE', 'small:20000', 9000) r('EXPIRE', 'big:1', 9000)`)
 	expectGate(t, "", "cannot tell", "keys", server.url, "--sample", "100", "--match", "small:*", "--gate", "no-ttl < 0.01%")
 	expectGate(t, "", "passed", "keys", server.url, "--sample", "100", "--gate", "small:*: no-ttl < 10%")
 }

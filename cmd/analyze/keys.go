@@ -81,8 +81,9 @@ keys, or a table if the file is named *.csv or *.tsv. --input names the format:
   lines       one key per line, as redis-cli --scan prints. Blank lines are
               skipped, and a carriage return before the line end is dropped.
               Lines in double quotes are unquoted ("a\x00b"), as redis-cli
-              quotes keys on a terminal. Keys may have 512 MB; quoted lines and
-              lines of the formats below 1 MB
+              quotes keys on a terminal; without --input, only if all lines have
+              quotes, or if these enclose a backslash. Keys may have 512 MB;
+              quoted lines and lines of the formats below 1 MB
   raw         one key per line, with every byte of the line
   nul         a zero byte after each key; empty keys are skipped. Needs --input
   resp        bulk strings of the Redis protocol
@@ -94,7 +95,8 @@ keys, or a table if the file is named *.csv or *.tsv. --input names the format:
               pipe needs --input. A missing number counts as 0. Excess commas
               belong to the key
   json        one object per line: {"key":"a","bytes":10,"ops":3,"type":"hash",
-              "ttl":60}, or with the names that CSV may have
+              "ttl":60}, or with the names that CSV may have. Objects that have
+              none of these fields but the key need --input, or a name *.jsonl
   json-list   a list of such objects, or of keys (redis-cli --json); objects
               over several lines, as jq prints them. Several lists of one line
               each need --input
@@ -314,29 +316,11 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 	if o.partial && human.IsTerminal(p.stdout) {
 		return app.Usagef("--partial writes a binary file: redirect the output, as in > node.part")
 	}
-	if o.topology == "" && !o.nodesSet {
-		o.topology = topologyOf(inputs)
-	}
-	if o.dragonfly.threads > 0 && !o.nodesSet {
-		o.nodes = nodeCounts{1}
-	}
-	var err error
-	if o.slotOwners, err = topologyFrom(ctx, o.topology, o.nodes[0], &o.reading.live); err != nil {
-		return err
-	}
 	o.reading.byOps = o.measure == keyset.Ops
 	o.reading.traffic = o.partial
-	actual, clusterMode := o.slotOwners, len(o.slotOwners.Nodes) > 1
-	if o.topology == "" {
-		v, err := p.inventoryWithNodes(ctx, &o.reading, inputs)
-		if err != nil {
-			return err
-		}
-		actual, clusterMode = v.Owners(), v.SavedByCluster()
-		o.reading.slotsGuessed = v.SlotsGuessed()
-	}
-	if actual != nil && !o.nodesSet && o.dragonfly.threads == 0 {
-		o.slotOwners = actual
+	actual, clusterMode, err := p.findOwners(ctx, o, inputs)
+	if err != nil {
+		return err
 	}
 	o.reading.slotOwners = o.slotOwners
 	o.reading.byLength = true
@@ -388,12 +372,53 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		briefPatterns-- // for the bars of the nodes
 	}
 	o.top = p.listed(o.output, o.top, briefPatterns)
-	shown := &keys.Options{
+	shown := o.reportOptions(inputs, actual)
+	shown.Groups = grouped
+	shown.Brief = p.summarises(o.output)
+	if grouped != nil {
+		if untold := grouped.Check(summary, shown.Focus(summary)); untold != nil {
+			return errors.Join(err, untold)
+		}
+	}
+	r := keys.New(summary, shown, mined.Templates(), found)
+	r.Gates = o.asked.judge(&o.reading, summary, shown.Focus(summary))
+	return o.asked.outcome(errors.Join(err, p.print(o.output, r)), r.Gates)
+}
+
+// findOwners sets the nodes that the report shows. It returns those that the inputs really have, or nil,
+// and whether their servers run in cluster mode.
+func (p *program) findOwners(ctx context.Context, o *keysOptions, inputs []string) (actual *slot.Topology, clusterMode bool, err error) {
+	if o.topology == "" && !o.nodesSet {
+		o.topology = topologyOf(inputs)
+	}
+	if o.dragonfly.threads > 0 && !o.nodesSet {
+		o.nodes = nodeCounts{1}
+	}
+	if o.slotOwners, err = topologyFrom(ctx, o.topology, o.nodes[0], &o.reading.live); err != nil {
+		return nil, false, err
+	}
+	if o.topology != "" {
+		return o.slotOwners, len(o.slotOwners.Nodes) > 1, nil
+	}
+	files, err := p.inventoryWithNodes(ctx, &o.reading, inputs)
+	if err != nil {
+		return nil, false, err
+	}
+	o.reading.slotsGuessed = files.SlotsGuessed()
+	actual = files.Owners()
+	if actual != nil && !o.nodesSet && o.dragonfly.threads == 0 {
+		o.slotOwners = actual
+	}
+	return actual, files.SavedByCluster(), nil
+}
+
+// reportOptions returns what the flags ask of the report.
+func (o *keysOptions) reportOptions(inputs []string, actual *slot.Topology) *keys.Options {
+	return &keys.Options{
 		Owners:     o.slotOwners,
 		SlotCounts: o.counts,
 		Top:        o.top,
 		TopGiven:   o.topSet,
-		Groups:     grouped,
 		AllSlots:   o.wantsAllSlots(),
 		By:         o.measure,
 		ByGiven:    o.bySet,
@@ -404,7 +429,6 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		MoreNodes:  o.nodes[1:],
 		WhatIf:     o.dragonfly.words(),
 		Narrowed:   slices.ContainsFunc(inputs, keyset.NamesDB),
-		Brief:      p.summarises(o.output),
 		Arguments:  lists.Map(inputs, keyset.Redacted),
 		Selection:  flagWords(o.reading.live.flags, append([]string{"db", "input"}, filterNames...)),
 		Layout:     flagWords(o.reading.live.flags, []string{"nodes", "topology"}),
@@ -412,14 +436,6 @@ func (p *program) keys(ctx context.Context, o *keysOptions, inputs []string) err
 		Monitor:    o.reading.monitor,
 		Details:    o.details,
 	}
-	if grouped != nil {
-		if untold := grouped.Check(summary, shown.Focus(summary)); untold != nil {
-			return errors.Join(err, untold)
-		}
-	}
-	r := keys.New(summary, shown, mined.Templates(), found)
-	r.Gates = o.asked.judge(&o.reading, summary, shown.Focus(summary))
-	return o.asked.outcome(errors.Join(err, p.print(o.output, r)), r.Gates)
 }
 
 // tellNodes tells the groups and gates their nodes: those that --nodes assumes, or else the actual

@@ -31,6 +31,13 @@ func (s liveServer) dataBytes(t *testing.T) float64 {
 func TestTheKeysAddUpToUsedMemory(t *testing.T) {
 	testkit.Long(t)
 	const streams = "for i = 1, 8000 do r('XADD', 'log:' .. i, '*', 'event', 'opened') r('XADD', 'log:' .. i, '*', 'event', 'closed') end"
+	const pending = `for q = 1, %d do
+		for i = 1, %d do r('XADD', 'jobs:' .. q, (1700000000000 + i * i) .. '-0', 'job', i) end
+		for g = 1, %[3]d do
+			r('XGROUP', 'CREATE', 'jobs:' .. q, g, 0)
+			for i = 1, %[2]d / 10 do r('XREADGROUP', 'GROUP', g, 'w' .. i %% 3, 'COUNT', 10, 'STREAMS', 'jobs:' .. q, '>') end
+		end
+	end`
 	for _, c := range []struct {
 		name, fill string
 		reload     bool
@@ -43,6 +50,9 @@ func TestTheKeysAddUpToUsedMemory(t *testing.T) {
 		{"sets", "for i = 1, 100 do for j = 1, 600 + 7 * i do r('SADD', 'ids:' .. i, 'member' .. j) end end", false, 0.17},
 		{"streams", streams, false, 0.1},
 		{"reloaded streams", streams, true, 0.17},
+		{"a queue that nobody acknowledges", fmt.Sprintf(pending, 2, 15000, 1), false, 0.1},
+		{"a queue with five groups", fmt.Sprintf(pending, 1, 5000, 5), false, 0.1},
+		{"many such queues", fmt.Sprintf(pending, 300, 100, 1), false, 0.1},
 	} {
 		for _, server := range peer.Servers {
 			t.Run(c.name+" on "+server.Name, func(t *testing.T) {
@@ -290,5 +300,79 @@ func TestTablesAreCountedOnce(t *testing.T) {
 		if r.Changed || r.Gates[0].Outcome != gate.Held {
 			t.Errorf("diff %s: %+v", input, r)
 		}
+	}
+}
+
+// A scan that may not ask for pending entries gives an unchanged queue seven times its size.
+func TestUnaskedStreamsDecideNoGate(t *testing.T) {
+	testkit.Long(t)
+	s := dialServer(t, peer.Redis7.Start(t))
+	s.lua(`for i = 1, 20000 do r('XADD', 'jobs', i .. '-0', 'job', i) end
+		r('XGROUP', 'CREATE', 'jobs', 'workers', 0)
+		for i = 1, 40 do r('XREADGROUP', 'GROUP', 'workers', 'w', 'COUNT', 500, 'STREAMS', 'jobs', '>') end`)
+	s.lua("r('SET', 'blob', string.rep('x', 2e6))")
+	asked := writeFile(t, "asked.part", expect(t, []string{"keys", s.url, "--partial"}))
+	s.Text("ACL", "SETUSER", "default", "-xpending")
+	if r := diffOfADay(t, asked, s.url, "--gate=growth<25%"); r.Growth != 0 || len(r.Keys) > 0 || r.Outside != nil || r.Gates[0].Outcome != gate.Held {
+		t.Errorf("an unchanged queue: %+v", r)
+	}
+	for limit, want := range map[string]int{"largest<5MB": 4, "jobs: bytes<5MB": 4, "blob: largest<1MB": 3, "blob: bytes<1MB": 3} {
+		if code, stdout, _ := analyze(t, "", "keys", s.url, "--gate", limit, "--cannot-tell-exit=4"); code != want {
+			t.Errorf("%s, with a queue and a string of 2 MB each: exit %d: %s", limit, code, stdout)
+		}
+	}
+}
+
+func TestDiffLeavesIdleStreamsAlone(t *testing.T) {
+	testkit.Long(t)
+	s := dialServer(t, peer.Redis7.Start(t))
+	s.lua("for i = 1, 2000 do r('XADD', 'log', i .. '-0', 'event', i) end")
+	before := writeFile(t, "before.part", expect(t, []string{"keys", s.url, "--partial"}))
+	s.lua("for i = 2001, 8000 do r('XADD', 'log', i .. '-0', 'event', i) end")
+	s.lua("r('RESTORE', 'log', 0, r('DUMP', 'log'), 'REPLACE', 'IDLETIME', 86400)")
+	if r := diffOfADay(t, before, s.url); len(r.Keys) != 1 {
+		t.Errorf("the keys that grew are %+v, want the stream", r.Keys)
+	}
+	s.lua("assert(r('OBJECT', 'IDLETIME', 'log') >= 86400, 'the stream was used')")
+}
+
+// MEMORY USAGE gives these sets about a tenth less than they take.
+func TestAGateAllowsForTheRoughSizesOfAScan(t *testing.T) {
+	testkit.Long(t)
+	s := dialServer(t, peer.Redis7.Start(t))
+	s.lua("for i = 1, 100 do for j = 1, 1000 do r('SADD', 'ids:' .. i, 'member' .. j) end end r('SET', 'blob', string.rep('x', 1e6))")
+	reported, _ := s.Value("MEMORY", "USAGE", "ids:1", "SAMPLES", "0").Int() // 0 would fail every gate
+	each := float64(reported)
+	for limit, want := range map[string]int{
+		fmt.Sprintf("ids:*: bytes < %.0fB", 105*each):    4,
+		fmt.Sprintf("ids:*: bytes < %.0fB", 125*each):    0,
+		fmt.Sprintf("ids:*: bytes < %.0fB", 75*each):     3,
+		fmt.Sprintf("ids:*: largest < %.0fB", 1.05*each): 4,
+		fmt.Sprintf("ids:*: largest < %.0fB", 0.95*each): 4,
+		"largest < 1.1MB": 0,
+		"largest < 1MB":   3,
+	} {
+		if code, _, stderr := analyze(t, "", "keys", s.url, "--gate", limit, "--cannot-tell-exit=4"); code != want {
+			t.Errorf("%s: exit %d, want %d: %s", limit, code, want, stderr)
+		}
+	}
+	expect(t, []string{"keys", writeFile(t, "all.part", expect(t, []string{"keys", s.url, "--partial"})), "--gate", "largest < 1.1MB"})
+	summary := writeFile(t, "ids.part", expect(t, []string{"keys", s.url, "--partial", "--match=ids:*"}))
+	for _, limit := range []string{fmt.Sprintf("bytes < %.0fB", 105*each), fmt.Sprintf("largest < %.0fB", 1.05*each)} {
+		if code, _, stderr := analyze(t, "", "keys", summary, "--gate", limit, "--cannot-tell-exit=4"); code != 4 {
+			t.Errorf("%s on a summary file: exit %d, want 4: %s", limit, code, stderr)
+		}
+	}
+}
+
+// An RDB file does not show that reads have ended the rehashing of these sets, so both tables count.
+func TestNoGateFailsOnBytesThatTheServerDoesNotHave(t *testing.T) {
+	testkit.Long(t)
+	s := dialServer(t, peer.Redis7.Start(t))
+	s.lua("for i = 1, 400 do for j = 1, 1030 do r('SADD', 'ids:' .. i, 'm' .. j) end for j = 1, 1030 do r('SISMEMBER', 'ids:' .. i, j) end end")
+	s.Text("CONFIG", "SET", "repl-diskless-sync-delay", "0")
+	used := serverinfo.Parse(s.Text("INFO", "memory"))["used_memory"]
+	if code, _, stderr := analyze(t, "", "keys", s.url, "--replication", "--gate", "bytes < "+used+"B", "--cannot-tell-exit=4"); code != 4 {
+		t.Errorf("a limit at used_memory: exit %d, want 4: %s", code, stderr)
 	}
 }

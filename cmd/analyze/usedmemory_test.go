@@ -17,14 +17,13 @@ func TestDumpAgainstItsServer(t *testing.T) {
 	for name, test := range map[string]struct {
 		server *peer.Server
 		write  string
-		unit   string
 	}{
-		"hash":    {peer.Redis8, "redis.call('HSET', 'k', 'f' .. i, string.rep('v', 20))", "bytes"},
-		"streams": {peer.Redis8, "if i < 50 then redis.call('XADD', 'k:' .. i, '*', 'f', 'v') end", "bytes"},
-		"strings": {peer.Redis8, "redis.call('SET', 'k:' .. i, 'v')", "bytes"},
-		"set":     {peer.Redis7, "redis.call('SADD', 'k', 'm' .. i)", "bytes"},
+		"hash":    {peer.Redis8, "redis.call('HSET', 'k', 'f' .. i, string.rep('v', 20))"},
+		"streams": {peer.Redis8, "if i < 50 then redis.call('XADD', 'k:' .. i, '*', 'f', 'v') end"},
+		"strings": {peer.Redis8, "redis.call('SET', 'k:' .. i, 'v')"},
+		"set":     {peer.Redis7, "redis.call('SADD', 'k', 'm' .. i)"},
 		"pending": {peer.Redis7, "redis.call('XADD', 'k', '1-' .. i, 'f', 'v') redis.pcall('XGROUP', 'CREATE', 'k', 'g', 0) " +
-			"redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', 'k', '>')", "keys"},
+			"redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', 'k', '>')"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			addr := test.server.Start(t)
@@ -33,8 +32,8 @@ func TestDumpAgainstItsServer(t *testing.T) {
 			conn.Text("SAVE")
 			dump := filepath.Join(conn.Value("CONFIG", "GET", "dir").Elems[1].Text, "dump.rdb")
 			out := expect(t, []string{"diff", dump, "redis://" + addr, "--interval=1d", "--format", "json"})
-			if text := strings.ReplaceAll(out, " ", ""); !strings.Contains(text, `"changed":false`) || !strings.Contains(text, `"unit":"`+test.unit) {
-				t.Errorf("want no change in %s: %s", test.unit, out)
+			if text := strings.ReplaceAll(out, " ", ""); !strings.Contains(text, `"changed":false`) || !strings.Contains(text, `"unit":"bytes"`) {
+				t.Errorf("want no change in bytes: %s", out)
 			}
 			if name != "hash" {
 				return

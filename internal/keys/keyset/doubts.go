@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"iter"
 	"regexp"
+	"slices"
 	"strings"
 
 	"slotbench/internal/redis/resp"
@@ -85,7 +86,7 @@ func namesColumns(line []byte) bool {
 }
 
 func isQuotedKey(line []byte) bool {
-	_, ok := resp.Unquote(nil, line)
+	_, ok := resp.Unquote(nil, bytes.TrimRight(line, " "))
 	return ok
 }
 
@@ -124,6 +125,17 @@ func mostLines(head []byte, matches func(line []byte) bool) bool {
 		}
 	}
 	return matching > 0 && 2*matching >= lines
+}
+
+// innerLines reports whether all of the first lines of an input match. The very first and last
+// need not if most lines do, since they may be cut off, or be a shell's prompts.
+func innerLines(head []byte, matches func(line []byte) bool) bool {
+	isMessage := func(line []byte) bool { return bytes.HasPrefix(line, []byte("Warning: ")) } // of redis-cli, once for each node
+	lines := slices.DeleteFunc(slices.Collect(filledLines(head)), isMessage)
+	if len(lines) > 2 && slices.ContainsFunc(lines[1:len(lines)-1], func(line []byte) bool { return !matches(line) }) {
+		return false
+	}
+	return mostLines(head, matches)
 }
 
 // mostLinesHave reports whether at least half of the first lines of an input have a separator.

@@ -8,7 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/unpack"
+	"slotbench/internal/text/human"
 )
 
 // This file reads one input that is a file, an archive or an append-only folder.
@@ -100,6 +102,8 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 		w.use = o.logs.Use(p.name)
 		w.period = Period{}
 		w.micros = 0
+		w.keepsQuotes = in.keepsQuotes
+		w.keptQuotes = 0
 	}
 	if in.sequential != nil {
 		err = in.sequential(in, ctx, o, workers)
@@ -108,6 +112,13 @@ func (s *Summary) readInput(ctx context.Context, p member, file *unpack.File, o 
 	}
 	for _, w := range workers {
 		in.note.Period = in.note.Period.Join(w.period)
+	}
+	if kept := lists.SumOf(workers, func(w *worker) int64 { return w.keptQuotes }); kept > 0 {
+		in.note.Notices.Addf(FormatGuessed, "quotes count as a part of the name in %s, since other lines have none: --input lines removes them",
+			human.Counted(kept, "line"))
+	}
+	if in.log != nil {
+		in.note.joined = in.log.joined
 	}
 	in.note.UnpackBusy = file.Waited()
 	if err == nil && p.log == nil && in.note.Lines+counter.line == in.headerLines {

@@ -101,7 +101,7 @@ func TestReadFiles(t *testing.T) {
 		"parts.gz": gzipped(t, data[:len(data)/2]) + gzipped(t, data[len(data)/2:]),
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := Read(context.Background(), []string{writeFile(t, name, packed)}, Options{})
+			s, err := Read(context.Background(), []string{writeFile(t, name, packed)}, Options{Format: Lines})
 			if err != nil || s.Partial {
 				t.Fatal(err)
 			}

@@ -30,6 +30,9 @@ func (n *nodeScan) finishLarge(ctx context.Context, client redisclient.Client) e
 	if len(n.large) > 0 {
 		server = readFootprint(ctx, client)
 	}
+	if err := n.correctPending(ctx); err != nil {
+		return err
+	}
 	n.leaveOutRoom(server)
 	unexplained := func() float64 {
 		if !n.readsAll(server) {
@@ -55,6 +58,14 @@ func (n *nodeScan) finishLarge(ctx context.Context, client redisclient.Client) e
 		}
 	}
 	return n.describeLargest(ctx)
+}
+
+// resizeLarge keeps the sum of all sizes right while change gives one of the large keys another size.
+func (n *nodeScan) resizeLarge(k *liveKey, change func()) {
+	before, _ := n.corrected(k)
+	change()
+	after, _ := n.corrected(k)
+	n.bytes = n.bytes - before + after
 }
 
 // leaveOutRoom decides how much room the streams have. The keys that a filter has left out are not
@@ -111,26 +122,28 @@ func setVariances(keys []liveKey, unexplained float64) {
 // a row of a report. A key that is in use loses little by it.
 const sparedIdle = time.Hour
 
+// mayTouch reports whether a key may get a question that would count as its use.
+func (n *nodeScan) mayTouch(k *liveKey) bool {
+	blind := n.o.withoutUse && !n.onReplica // this primary evicts by idle times that were not read
+	idle, _ := k.Idle()
+	return !n.touches || (idle < sparedIdle && !n.o.KeepsIdle && !blind)
+}
+
 // describeLargest reads the lengths of the keys that a ranking will list, and the
 // consumer groups of the largest streams.
 func (n *nodeScan) describeLargest(ctx context.Context) error {
 	slices.SortStableFunc(n.large, func(a, b liveKey) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	blind := n.o.withoutUse && !n.onReplica // this primary evicts by idle times that were not read
-	mayAsk := func(k *liveKey) bool {
-		idle, _ := k.Idle()
-		return !n.touches || (idle < sparedIdle && !n.o.KeepsIdle && !blind)
-	}
-	listed := pick(n.large[:min(len(n.large), n.o.Ranked)], func(k *liveKey) bool { return k.Elements == 0 && mayAsk(k) })
+	listed := pick(n.large[:min(len(n.large), n.o.Ranked)], func(k *liveKey) bool { return k.Elements == 0 && n.mayTouch(k) })
 	streams := pick(n.large, func(k *liveKey) bool {
-		return k.Kind == rdb.Stream && k.Bytes >= max(notableStreamBytes, n.bytes/notableStreamDivisor) && mayAsk(k)
+		return k.Kind == rdb.Stream && k.Bytes >= max(notableStreamBytes, n.bytes/notableStreamDivisor) && n.mayTouch(k)
 	})
 	streams = streams[:min(len(streams), maxStreams)]
 	switch {
 	case len(listed)+len(streams) == 0:
 	case n.onReplica:
-		n.warnOfTouch("the few largest keys on a replica")
+		n.warnOfTouch("the lengths of the few largest keys on a replica")
 	default:
-		n.warnOfTouch("the few largest keys, if they were used in the last hour,")
+		n.warnOfTouch("the lengths of the few largest keys, if they were used in the last hour,")
 	}
 	err := n.inEachDB(listed, func(client redisclient.Client, keys []*liveKey) error { return readLengths(ctx, client, keys) })
 	if err != nil {

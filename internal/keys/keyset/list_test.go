@@ -2,6 +2,7 @@ package keyset
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,32 +44,34 @@ func expectNames(t *testing.T, names []string, doubted bool) {
 
 func TestNamesOfOneForm(t *testing.T) {
 	for form, doubted := range map[string]bool{
-		"%d%d":                          false,
-		"order %d%d":                    false,
-		"https://a.example/%d?q=1,a%d":  false,
-		"page:/a/%d/%d;gzip":            false,
-		"user%d=%d":                     false,
-		"- item%d:%d":                   false,
-		"# note %d:%d":                  false,
-		"2026-12-01 visits:%d:%d":       false,
-		"\"user:%d\":%d":                false,
-		"stats|keys|count%d:%d":         false,
-		"\xac\xed\x00\x05t\x00\x09%d%d": false,
-		"caf\xe9:%d:\xff\xfe%d":         false,
-		"tile:%d,%d":                    true,
-		"tile:%d;%d":                    true,
-		"tile:%d\t%d":                   true,
-		"tile:%d %d":                    true,
-		"'user:%d:%d'":                  true,
-		"('user:%d', %d)":               true,
-		"b'user:%d:%d'":                 true,
-		"%d,%d":                         true,
-		`{"user":%d,"page":%d}`:         true,
-		`["user",%d,%d]`:                true,
-		"GET user:%d:%d":                true,
-		"ERR code %d:%d":                true,
-		"<html>%d:%d":                   true,
-		"user:%d:%d ":                   true,
+		"%d%d":                           false,
+		"order %d%d":                     false,
+		"https://a.example/%d?q=1,a%d":   false,
+		"page:/a/%d/%d;gzip":             false,
+		"user%d=%d":                      false,
+		"- item%d:%d":                    false,
+		"# note %d:%d":                   false,
+		"2026-12-01 visits:%d:%d":        false,
+		"\"user:%d\":%d":                 false,
+		"stats|keys|count%d:%d":          false,
+		"\xac\xed\x00\x05t\x00\x09%d%d":  false,
+		"caf\xe9:%d:\xff\xfe%d":          false,
+		"tile:%d,%d":                     true,
+		"tile:%d;%d":                     true,
+		"tile:%d\t%d":                    true,
+		"tile:%d %d":                     true,
+		"'user:%d:%d'":                   true,
+		"('user:%d', %d)":                true,
+		"b'user:%d:%d'":                  true,
+		"%d,%d":                          true,
+		`{"user":%d,"page":%d}`:          true,
+		`{"key":"%d","page":%d}`:         true,
+		`{"name":"%d%d","type":"admin"}`: true,
+		`["user",%d,%d]`:                 true,
+		"GET user:%d:%d":                 true,
+		"ERR code %d:%d":                 true,
+		"<html>%d:%d":                    true,
+		"user:%d:%d ":                    true,
 	} {
 		expectNames(t, scanOf(form), doubted)
 	}
@@ -239,5 +242,38 @@ func TestNamesOfTableFiles(t *testing.T) {
 	_, err := Read(t.Context(), []string{writeFile(t, "sizes.csv", "user:1: 100\nuser:2: 900\n")}, Options{})
 	if err == nil || !strings.Contains(err.Error(), "punctuation") {
 		t.Errorf("a colon after each key: %v", err)
+	}
+}
+
+// TestSerialisedNamesAmongOthers has the names of two applications, one of which writes them as JSON.
+func TestSerialisedNamesAmongOthers(t *testing.T) {
+	for _, form := range []string{`"user:%d:%d"`, `{"key":"%d","size":%d}`} {
+		names := slices.Insert(scanOf(form), 20, "plain:1", "plain:2")
+		text := strings.Join(names, "\n") + "\n"
+		if s := readString(t, text, Options{}); s.Bins.Keys != readString(t, text, Options{Format: Raw}).Bins.Keys {
+			t.Errorf("%s: %d keys as %v, but not these names", form, s.Keys, s.Inputs[0].Format)
+		}
+	}
+}
+
+func TestRecordsOfJSON(t *testing.T) {
+	for _, form := range []string{`{"name":"%d%d","type":"hash"}`, `{"key":"%d","bytes":%d}`, `{"key":"%d","slot":%d}`} {
+		if s := readString(t, strings.Join(scanOf(form), "\n"), Options{}); s.Keys != 50 || s.Inputs[0].Format != JSON {
+			t.Errorf("%s: %d keys as %v", form, s.Keys, s.Inputs[0].Format)
+		}
+	}
+	named := writeFile(t, "keys.jsonl", strings.Join(scanOf(`{"key":"%d","page":%d}`), "\n"))
+	if s, err := Read(t.Context(), []string{named}, Options{}); err != nil || s.Inputs[0].Format != JSON {
+		t.Errorf("%s is not read as JSON: %v", named, err)
+	}
+}
+
+func TestQuotesThatAListLoses(t *testing.T) {
+	for text, want := range map[string][]wantedKey{
+		"\"a\"\n\"b\"\n\"c\"\nme@host:~$\n":           {{"a", 1, 0}, {"b", 1, 0}, {"c", 1, 0}, {"me@host:~$", 10, 0}},
+		"\"a\"\n\"b\"\nWarning: AUTH failed\n\"c\"\n": {{"a", 1, 0}, {"b", 1, 0}, {"Warning: AUTH failed", 20, 0}, {"c", 1, 0}},
+		"a\nb\n\"c\\n\"\n\"\"\n\"d\"\n":               {{"a", 1, 0}, {"b", 1, 0}, {"c\n", 2, 0}, {"", 0, 0}, {`"d"`, 3, 0}},
+	} {
+		expect(t, readString(t, text, Options{}), want)
 	}
 }

@@ -46,6 +46,8 @@ type loggedCommand struct {
 	spec    *keyspec.Command // nil if it is unknown
 	called  bool             // by a script
 	keyless bool             // it is a script that counts, but declares no key
+	opens   bool             // the line is the reply to MONITOR, and no command
+	micros  int64            // its time, if it counts and the log has times
 	end     int              // of its operations in logBlock.ops
 }
 
@@ -88,6 +90,13 @@ func (l *oplog) follow(b *logBlock) {
 	}
 	from := 0
 	for _, c := range b.commands {
+		if c.opens {
+			l.joined.open()
+			continue
+		}
+		if c.micros > 0 {
+			l.joined.add(c.micros, b.ops[from:c.end])
+		}
 		ended := l.requests.add(c, b.ops[from:c.end])
 		b.ops = append(b.ops, ended...)
 		from = c.end

@@ -38,7 +38,7 @@ func TestSizesOfUnevenCollections(t *testing.T) {
 			end
 			if i % 3 == 0 and many < 1000 then
 				redis.call('XGROUP', 'CREATE', '{a}log:' .. i, 'group', '0')
-				redis.call('XREADGROUP', 'GROUP', 'group', 'one', 'COUNT', 50, 'STREAMS', '{a}log:' .. i, '>')
+				redis.call('XREADGROUP', 'GROUP', 'group', 'one', 'COUNT', 50, 'NOACK', 'STREAMS', '{a}log:' .. i, '>')
 			end
 			redis.call('SET', '{a}text:' .. i, string.rep('y', i * 7))
 			redis.call('SET', '{a}gone:' .. i, large, 'PX', 1)

@@ -24,6 +24,11 @@ type Sizing struct {
 	// of it that their sizes leave out, since used_memory has no space for it.
 	RoomBytes  uint64 `json:"stream_room_bytes,omitempty"`
 	FreedBytes uint64 `json:"stream_room_left_out_bytes,omitempty"`
+	// UnaskedBytes is the size of the scanned streams that are not corrected for pending entries, if they have any.
+	UnaskedBytes uint64 `json:"streams_unasked_bytes,omitempty"`
+	// RoughBytes is the size of the keys with Key.Rough. None of them has more than LargestRoughBytes.
+	RoughBytes        uint64 `json:"rough_bytes,omitempty"`
+	LargestRoughBytes uint64 `json:"largest_rough_bytes,omitempty"`
 	// TablesLeftOut is set if Options.Like has taken table entries out of some size.
 	TablesLeftOut bool `json:"-"`
 	// SharedLeftOut counts the shared integers that a filter by idle time could not judge.
@@ -38,6 +43,9 @@ func (s *Sizing) add(o *Sizing) {
 	s.TablesLeftOut = s.TablesLeftOut || o.TablesLeftOut
 	s.TableBytes += o.TableBytes
 	s.RoomBytes += o.RoomBytes
+	s.UnaskedBytes += o.UnaskedBytes
+	s.RoughBytes += o.RoughBytes
+	s.LargestRoughBytes = max(s.LargestRoughBytes, o.LargestRoughBytes)
 	s.SharedLeftOut += o.SharedLeftOut
 	s.FreedBytes += o.FreedBytes
 	s.OtherAllocator = s.OtherAllocator || o.OtherAllocator
@@ -134,6 +142,10 @@ func (s *Summary) sizingNotices() (found notice.List) {
 		most := counted + s.FreedBytes
 		found.Addf(StreamRoom, "The streams take between %s and %s, since each has up to 4 kB of free room until the server reloads it. "+
 			"They count with %s.", human.Bytes(most-min(most, s.RoomBytes)), human.Bytes(most), human.Bytes(counted))
+	}
+	if footprint.IsNotable(float64(s.UnaskedBytes), float64(s.Bytes)) {
+		found.Addf(StreamsUnasked, "Streams of %s were not asked for pending entries, which MEMORY USAGE counts up to seven times. That "+
+			"needs XINFO and XPENDING, and before Redis 7.2 would reset idle times. --replication gives their sizes.", human.Bytes(s.UnaskedBytes))
 	}
 	if s.SharedLeftOut > 0 {
 		found.Addf(SharedIdle, "--idle leaves out %s with an integer from 0 to 9,999. The server shares these values, and keeps no idle time for their keys.",

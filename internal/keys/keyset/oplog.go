@@ -28,6 +28,7 @@ type oplog struct {
 	changes *changeLog
 
 	requests divider
+	joined   joinedLogs
 }
 
 const (

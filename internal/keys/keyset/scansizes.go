@@ -42,6 +42,18 @@ func (n *nodeScan) isMiscounted(k *liveKey) bool {
 	return n.isModelled && !n.o.Like.asReported && n.estimator.Miscounts(k.Kind) && k.HasBytes && k.refused == ""
 }
 
+// RoughShare is the most by which the size of a key with Key.Rough is off. MEMORY USAGE does not see
+// how the allocator has rounded the elements of a hash table, nor the nodes of a radix tree.
+const RoughShare = 0.2
+
+// leastRoughBytes leaves out the small collections, which are mostly packed and then have exact sizes.
+const leastRoughBytes = 8 << 10
+
+// isRough reports whether a key gets Key.Rough. A server that counts pending entries exactly also sizes all collections exactly.
+func (n *nodeScan) isRough(k *liveKey) bool {
+	return n.miscountsPending && k.Kind.MayBeRough() && k.HasBytes && k.Bytes >= leastRoughBytes
+}
+
 // showsOtherAllocator reports whether a key proves that the server rounds otherwise than the model.
 func (n *nodeScan) showsOtherAllocator(k *liveKey) bool {
 	isMeasured := n.isModelled && k.HasBytes && k.refused == "" && !k.KindGuessed
@@ -76,7 +88,7 @@ func (s *scanner) readTables(ctx context.Context, keys []liveKey) error {
 	})
 	uncounted := lists.Where(unclear, func(k *liveKey) bool { return k.isTable && !k.counted })
 	if err == nil && len(uncounted) > 0 && s.touches && s.o.Like.readsLengths {
-		s.warnOfTouch("large collections")
+		s.warnOfTouch("the lengths of large collections")
 		err = readLengths(ctx, s.client, uncounted)
 	}
 	for _, k := range unclear {

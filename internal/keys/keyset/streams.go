@@ -57,15 +57,19 @@ func readStreams(ctx context.Context, client redisclient.Client, keys []*liveKey
 	return streams, nil
 }
 
-// numberIn returns a field of a reply that is a list of names and values. It
-// returns 0 if there is no such number.
-func numberIn(reply any, name string) uint64 {
+// fieldIn returns a field of a reply that is a list of names and values, or nil.
+func fieldIn(reply any, name string) any {
 	fields, _ := reply.([]any)
 	for i := 0; i+1 < len(fields); i += 2 {
 		if fields[i] == name {
-			n, _ := fields[i+1].(int64)
-			return uint64(max(n, 0))
+			return fields[i+1]
 		}
 	}
-	return 0
+	return nil
+}
+
+// numberIn is fieldIn for a count. It returns 0 if there is no such number.
+func numberIn(reply any, name string) uint64 {
+	n, _ := fieldIn(reply, name).(int64)
+	return uint64(max(n, 0))
 }

@@ -22,6 +22,7 @@ const maxStampSeconds = 1 << 40
 // The same holds for a line that does not count in its LogSet.
 func (w *worker) addMonitorLine(line []byte) error {
 	if traffic.IsMonitorReply(line) {
+		w.block.endCommand(loggedCommand{opens: true})
 		return nil
 	}
 	m := &w.logged
@@ -40,6 +41,9 @@ func (w *worker) addMonitorLine(line []byte) error {
 	}
 	c := keyspec.Find(m.Args)
 	command := loggedCommand{client: m.Client, spec: c, called: m.Script()}
+	if counts {
+		command.micros = w.micros
+	}
 	if !w.o.wantsDB(m.DB) {
 		w.block.endCommand(command) // it may begin or end a transaction
 		return nil

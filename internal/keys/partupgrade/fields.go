@@ -35,13 +35,23 @@ type sums struct {
 	ByBytes     partfile.List[heavy]   `json:"heaviest_by_bytes,omitzero"`
 	ByOps       partfile.List[heavy]   `json:"heaviest_by_ops,omitzero"`
 	Threads     partfile.List[threads] `json:"threads,omitzero"`
+	Streams     partfile.List[stream]  `json:"streams,omitzero"`
 
 	// Version 1 lacks these.
-	RoomBytes   uint64 `json:"stream_room_bytes,omitzero"`
-	TableBytes  uint64 `json:"table_bytes,omitzero"`
-	Uncorrected bool   `json:"collections_uncorrected,omitzero"`
+	RoomBytes         uint64 `json:"stream_room_bytes,omitzero"`
+	UnaskedBytes      uint64 `json:"streams_unasked_bytes,omitzero"`
+	RoughBytes        uint64 `json:"rough_bytes,omitzero"`
+	LargestRoughBytes uint64 `json:"largest_rough_bytes,omitzero"`
+	TableBytes        uint64 `json:"table_bytes,omitzero"`
+	Uncorrected       bool   `json:"collections_uncorrected,omitzero"`
 
 	Others others `json:",embed"`
+}
+
+type stream struct {
+	Bytes   uint64 `json:"bytes"`
+	Pending uint64 `json:"pending"`
+	Others  others `json:",embed"`
 }
 
 type input struct {

@@ -11,8 +11,10 @@ package partupgrade
 import (
 	"cmp"
 	"encoding/json/v2"
+	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
@@ -41,6 +43,10 @@ func ToCurrent(f *partfile.File) error {
 	}
 	model := old.sums.scanner()
 	old.markUncorrected(model)
+	if old.sums.Measured > 0 && (model == nil || model.Miscounts(rdb.Stream)) {
+		old.sums.addUnasked()
+		old.sums.addRough()
+	}
 	if model != nil && miscountsAll(model) {
 		model = nil
 	}
@@ -134,6 +140,27 @@ func (f *file) markUncorrected(model *rdb.Estimator) {
 			s.Uncorrected = true
 		}
 	}
+}
+
+// addUnasked notes how much of a scan's streams may be pending entries, which version 1 has not corrected. It
+// describes only the largest streams. So any sign of pending entries puts all the others in doubt.
+func (s *sums) addUnasked() {
+	all := lists.SumOf(lists.Where(s.Types, func(t total) bool { return t.Type == rdb.Stream.String() }), func(t total) uint64 { return t.Bytes })
+	described := lists.SumOf(s.Streams, func(one stream) uint64 { return one.Bytes })
+	pending := lists.SumOf(s.Streams, func(one stream) uint64 { return min(one.Bytes, one.Pending*rdb.MostReportedPendingBytes) })
+	exceedsUsedMemory := func(in input) bool {
+		return slices.ContainsFunc(in.Servers, func(one server) bool { return footprint.IsNotable(float64(-one.Unexplained), float64(all)) })
+	}
+	if pending > 0 || slices.ContainsFunc(s.Read, exceedsUsedMemory) {
+		s.UnaskedBytes = min(all, pending+all-min(all, described))
+	}
+}
+
+// addRough counts all scanned collections that may be rough, since version 1 does not tell which are small.
+func (s *sums) addRough() {
+	rough := lists.Where(s.Types, func(t total) bool { return rdb.ParseKind(t.Type).MayBeRough() })
+	s.RoughBytes = lists.SumOf(rough, func(t total) uint64 { return t.Bytes })
+	s.LargestRoughBytes = s.RoughBytes
 }
 
 func miscountsAll(model *rdb.Estimator) bool { return model.Miscounts(rdb.List) }

@@ -62,6 +62,21 @@ func TestEachServerGetsItsOwnEntries(t *testing.T) {
 	}
 }
 
+func TestScannedPendingEntriesAreUnasked(t *testing.T) {
+	for pending, want := range map[string]string{"10": "10400", "50000": "30000000"} {
+		text := `{"read":[{"scanned_server":{"product":"Redis","version":"7.0.15"}}],"keys":[1],"bytes":[30000000],"bytes_told":true,"measured_keys":1,` +
+			`"types":[{"type":"stream","keys":1,"bytes":30000000}],"streams":[{"key":"jobs","bytes":30000000,"pending":` + pending + `}]}`
+		f := &partfile.File{Version: 1, Sums: json.RawMessage(text)}
+		if err := ToCurrent(f); err != nil {
+			t.Fatal(err)
+		}
+		if !bytes.Contains(f.Sums, []byte(`"streams_unasked_bytes":`+want+",")) || !bytes.Contains(f.Sums, []byte(`"jobs"`)) ||
+			!bytes.Contains(f.Sums, []byte(`"rough_bytes":30000000`)) {
+			t.Errorf("with %s pending entries: %s", pending, f.Sums)
+		}
+	}
+}
+
 // FuzzToCurrent checks that no content ends in a panic, and that a file is converted only once.
 func FuzzToCurrent(f *testing.F) {
 	text, err := os.ReadFile("../../../cmd/analyze/testdata/0.15.0/scan8.part")
@@ -83,4 +98,18 @@ func FuzzToCurrent(f *testing.F) {
 			t.Errorf("converted again: %s, %v", file.Sums, err)
 		}
 	})
+}
+
+func TestOnePendingEntryPutsTheSmallerStreamsInDoubt(t *testing.T) {
+	for pending, want := range map[string]bool{"0": false, "1": true} {
+		text := `{"read":[{"scanned_server":{"product":"Redis","version":"7.0.15"}}],"keys":[100],"bytes":[9000000],"bytes_told":true,"measured_keys":100,` +
+			`"types":[{"type":"stream","keys":100,"bytes":9000000}],"streams":[{"key":"jobs","bytes":1000000,"pending":` + pending + `}]}`
+		f := &partfile.File{Version: 1, Sums: json.RawMessage(text)}
+		if err := ToCurrent(f); err != nil {
+			t.Fatal(err)
+		}
+		if bytes.Contains(f.Sums, []byte(`"streams_unasked_bytes":8001040,`)) != want {
+			t.Errorf("with %s pending entries: %s", pending, f.Sums)
+		}
+	}
 }

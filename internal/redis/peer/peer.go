@@ -90,15 +90,21 @@ func findDaemon(t testing.TB, name string) string {
 	return path
 }
 
-func start(t testing.TB, binary string, args []string) (addr string) {
+func start(t testing.TB, command []string, args []string) (addr string) {
 	t.Helper()
-	return startOnFreePort(t, binary, func(port int) []string {
+	return startOnFreePort(t, command[0], func(port int) []string {
 		own := []string{"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", t.TempDir(),
 			// With the default, everysec, a server on a busy disk answers up to two seconds
 			// before it writes, and a test that reads its append-only file misses changes.
 			"--appendfsync", "no"}
-		return append(own, args...)
+		return slices.Concat(command[1:], own, args)
 	})
+}
+
+// StartCommand is like [Server.Start], for a command line that takes the options of redis-server.
+func StartCommand(t testing.TB, command ...string) (addr string) {
+	t.Helper()
+	return start(t, command, nil)
 }
 
 // startOnFreePort starts a program with the arguments for a port, and waits until it

@@ -119,7 +119,7 @@ func (s *Server) CLI(t testing.TB) string {
 // its address. It is killed when the test ends.
 func (s *Server) Start(t testing.TB, args ...string) (addr string) {
 	t.Helper()
-	return start(t, s.Binary(t), args)
+	return start(t, []string{s.Binary(t)}, args)
 }
 
 // StartSentinel starts the server as a Sentinel, with these lines in its configuration file.

@@ -21,6 +21,9 @@ func (e *Estimator) Miscounts(kind Kind) bool {
 	}
 }
 
+// MayBeRough reports whether MEMORY USAGE may remain inexact for a large value of this type after its correction.
+func (k Kind) MayBeRough() bool { return k == Hash || k == Set || k == SortedSet || k == Stream }
+
 // StreamExcessBytes is what MEMORY USAGE before Redis 8.6 counts too much for the tree of a stream with
 // one node. Longer streams have more excess, which is a small share of them.
 const StreamExcessBytes = 2*reportedRadixNode + streamIDBytes - (allocatedTree + allocatedID + 4*pointerBytes)

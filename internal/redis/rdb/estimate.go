@@ -102,8 +102,9 @@ func (e *Estimator) Collection(name int, s Shape) uint64 {
 }
 
 // Group returns the memory used by a consumer group of a stream. ids are some consecutive
-// ids of the stream, in binary: the closer they are, the less a pending entry needs.
-func (e *Estimator) Group(consumers, pending uint64, ids [][]byte) uint64 {
+// ids of the stream, in binary: the closer they are, the less a pending entry needs. Of the
+// references of a stream's groups, only the largest count.
+func (e *Estimator) Group(consumers, pending uint64, ids [][]byte) (bytes, references uint64) {
 	var ofGroup, ofConsumer radixTree
 	for _, id := range ids {
 		ofGroup.add(id)
@@ -112,7 +113,8 @@ func (e *Estimator) Group(consumers, pending uint64, ids [][]byte) uint64 {
 	group := e.model.group(new(radixTree))
 	consumer := e.model.consumer(0, new(radixTree))
 	ofSample := e.model.group(&ofGroup) + e.model.consumer(0, &ofConsumer) - group - consumer
-	return group + consumers*consumer + pending*ofSample/uint64(max(len(ids), 1))
+	sampled := uint64(max(len(ids), 1))
+	return group + consumers*consumer + pending*ofSample/sampled, pending * e.model.references(&ofGroup) / sampled
 }
 
 const (

@@ -109,7 +109,7 @@ func TestAllocatedStreams(t *testing.T) {
 		}
 		pending := func(perMilli uint64) float64 {
 			const n = 10_000
-			return float64(s.model.group(tree(n, perMilli))+s.model.consumer(1, tree(n, perMilli))) / n
+			return float64(s.model.group(tree(n, perMilli))+s.model.references(tree(n, perMilli))+s.model.consumer(1, tree(n, perMilli))) / n
 		}
 		small := float64(s.model.stream(tree(1, 1), 0, 80))
 		for want, got := range map[float64]float64{test.small: small, test.dense: pending(200), test.sparse: pending(1)} {

@@ -7,7 +7,8 @@ type radixTree struct {
 	ids, nodes uint64
 	last       [streamIDBytes]byte
 	forks      [streamIDBytes]int // positions at which the path of the last id forks, ascending
-	depth      int                // number of forks
+	ended      bool
+	depth      int // number of forks
 }
 
 // add adds the next id. It ignores an id with a wrong length.
@@ -52,7 +53,11 @@ func (t *radixTree) segment(bytes int) {
 
 // end counts the remaining nodes. No id may be added after it.
 func (t *radixTree) end() {
-	if t.ids > 0 {
+	if t.ids > 0 && !t.ended {
 		t.close(-1)
 	}
+	t.ended = true
 }
+
+// reportedBytes returns what MEMORY USAGE before Redis 8.6 counts for the tree. It must follow end.
+func (t *radixTree) reportedBytes() uint64 { return t.ids*streamIDBytes + t.nodes*reportedRadixNode }

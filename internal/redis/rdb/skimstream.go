@@ -30,17 +30,21 @@ func (s *Skimmer) stream(layout int) uint64 {
 	if last > 0 && last < StreamNodeBytes {
 		e.RoomBytes = StreamNodeBytes - allocated(last)
 	}
+	var references uint64
 	for groups := w.count(); groups > 0 && w.err == nil; groups-- {
-		bytes += s.group(layout)
+		own, shared := s.group(layout)
+		bytes += own
+		references = max(references, shared)
 	}
+	bytes += references
 	if layout >= 4 {
 		bytes += s.producers()
 	}
 	return bytes
 }
 
-// group skips a consumer group, and returns its memory.
-func (s *Skimmer) group(layout int) uint64 {
+// group skips a consumer group, and returns its memory and that of its references.
+func (s *Skimmer) group(layout int) (bytes, references uint64) {
 	w := &s.w
 	w.skipString()
 	w.counts(2) // last delivered id
@@ -56,7 +60,7 @@ func (s *Skimmer) group(layout int) uint64 {
 		w.count()           // number of deliveries
 		s.countElement()
 	}
-	bytes := s.model.group(&pending)
+	bytes = s.model.group(&pending)
 	for n := w.count(); n > 0 && w.err == nil; n-- {
 		s.entry.Consumers++
 		name := w.skipString()
@@ -71,7 +75,7 @@ func (s *Skimmer) group(layout int) uint64 {
 	if layout >= 5 {
 		s.ids(new(radixTree)) // entries released by XNACK
 	}
-	return bytes
+	return bytes, s.model.references(&pending)
 }
 
 // ids reads unpacked ids and adds them to tree.

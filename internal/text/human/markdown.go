@@ -28,11 +28,11 @@ func (d *Document) MarkdownWith(w io.Writer, file func(name string, image Image)
 		medium = InMarkdownFiles
 	}
 	sections := d.Filled(medium)
-	folds := len(sections) > 0 && sections[0].Role == Answer
+	folds := len(sections) > 0 && sections[0].Role.staysUnfolded()
 	var details bytes.Buffer
 	for _, s := range sections {
 		switch {
-		case !folds || s.Role == Answer:
+		case !folds || s.Role.staysUnfolded():
 			s.markdown(&out, file)
 		case s.ID == NoticesID: // never folded, since the answer may be wrong without them
 			markdownLines(&out, s.Lead)

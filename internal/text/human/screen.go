@@ -14,8 +14,14 @@ type Role int
 const (
 	Body   Role = iota // is always shown, so a report keeps these short
 	Detail             // is left out if there is no room, the last one first
-	Answer             // is like Body. If the first section has this role, Markdown folds those with another
+	// Answer is like Body, and is also shown in a summary of several results. If the first section
+	// is Answer or Evidence, Markdown folds those with another role.
+	Answer
+	Evidence // is like Answer, but a summary of several results has no room for it
 )
+
+// staysUnfolded reports whether Markdown shows a section above the details that it folds.
+func (r Role) staysUnfolded() bool { return r == Answer || r == Evidence }
 
 // promptRows is the number of rows that the shell needs below the output.
 const promptRows = 1

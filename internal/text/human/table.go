@@ -28,6 +28,9 @@ type Column struct {
 	shortens bool // see Table.Shortening
 }
 
+// Shortens reports whether a terminal may shorten the column's cells; see Table.Shortening.
+func (c Column) Shortens() bool { return c.shortens }
+
 // Table holds rows of cells. Each row has as many cells as there are columns.
 type Table struct {
 	Columns []Column

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/analyze/size"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 )
 
@@ -33,6 +35,8 @@ func grownKeys(older, newer *Reading, least float64) (keys []Key) {
 			listed[k.identity] = true
 		}
 	}
+	// An unasked stream may have no pending entries at all. Only used_memory shows that some count too much.
+	isOverstated := older.Summary.UnaskedBytes == 0 && size.ExcessOf(size.UsagesOf(newer.Summary)) > 0
 	before, after := older.listingOf(older.heaviest()), newer.listingOf(newer.heaviest())
 	for i, k := range after.keys {
 		if newer.Summary.Heavy.ByBytes[i].Unnamed || listed[k.identity] {
@@ -40,7 +44,11 @@ func grownKeys(older, newer *Reading, least float64) (keys []Key) {
 		}
 		listed[k.identity] = true // another server may have the same name
 		key := older.recall(k, before, after)
-		if float64(key.Bytes) > least*float64(key.OldBytes) {
+		sureBytes := float64(key.Bytes)
+		if isOverstated && newer.isUnasked(k.Text) {
+			sureBytes *= 1 - rdb.MostPendingShare
+		}
+		if sureBytes > least*float64(key.OldBytes) {
 			keys = append(keys, key)
 		}
 	}

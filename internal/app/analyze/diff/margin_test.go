@@ -110,3 +110,12 @@ func TestAGateHoldsOverTheWholeMargin(t *testing.T) {
 		}
 	}
 }
+
+// OLD counts 270 streams of 10 kB with 40 kB each. NEW has 500 of them, and their true size.
+func TestNewStreamsDoNotGetAnOverstatedSize(t *testing.T) {
+	var j judge
+	j.margins.byType[rdb.Stream] = rdb.MostPendingShare * 270 * 40_000
+	if byKeys, bySize := j.split(rdb.Stream, 270, 500, 270*40_000, 500*10_000); byKeys != 230*10_000 || bySize != 0 {
+		t.Errorf("%g bytes by the number of keys and %g by their size, want 2.3 MB and none", byKeys, bySize)
+	}
+}

@@ -45,9 +45,6 @@ func (r *Report) Sheet() [][]string {
 	if o := r.Outside; o != nil {
 		s.Add(map[string]string{"row": "outside_keys", "growth": whole(o.Growth)})
 	}
-	if o := r.Overstated; o != nil {
-		s.Add(map[string]string{"row": "by_used_memory", "growth": whole(o.Growth)})
-	}
 	for _, g := range r.Gates {
 		s.Add(map[string]string{"row": "gate", "name": g.Gate, "state": g.Outcome})
 	}

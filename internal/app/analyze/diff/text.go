@@ -129,7 +129,7 @@ func (r *Report) summary() human.Section {
 	s.Table.PutHidden(
 		report.Data("duration_s", report.Known(r.Seconds, r.Seconds > 0)),
 		r.changeData(r.Old.Keys, r.New.Keys, r.Old.Bytes, r.New.Bytes),
-		report.If(r.byBytes, report.Data("growth_bytes", r.realGrowth()).With("margin_bytes", r.Error)),
+		report.If(r.byBytes, report.Data("growth_bytes", r.Growth).With("margin_bytes", r.Error)),
 		report.If(r.Trend != nil, report.Data("lasting_bytes", cmp.Or(r.Trend, &Trend{}).Lasting.Bytes)),
 		report.If(r.Outside != nil, report.Data("outside_keys_bytes", cmp.Or(r.Outside, &Outside{}).Growth)),
 		report.If(r.Forecast != nil, report.Data("node", f.Name).With("node_used_bytes", f.UsedBytes).With("daily_growth_bytes", f.PerDay).

@@ -21,16 +21,26 @@ import (
 // maxShare limits the growth that a report may lead to.
 const maxShare = 1e6
 
+// storedReport is a Report in JSON.
+type storedReport struct {
+	Report
+	// ByUsedMemory is in reports of 0.15.0 and earlier whose sizes exceeded used_memory. Their Trend follows it.
+	ByUsedMemory *struct {
+		Growth float64 `json:"growth"`
+	} `json:"by_used_memory"`
+}
+
 // Extend reads a Report in JSON, and returns the growth of its new keyset if it
 // goes on for some time, by the same number of bytes a day, as far as its Trend allows.
 func Extend(text []byte, horizon time.Duration) (size.Growth, error) {
-	var r Report
+	var stored storedReport
+	r := &stored.Report
 	var none size.Growth
 	text, err := unpack.DecodeText(text)
 	if err != nil {
 		return none, err
 	}
-	err = json.Unmarshal(text, &r)
+	err = json.Unmarshal(text, &stored)
 	switch {
 	case err != nil || r.Version < 1:
 		return none, errors.New("want the output of " + shell.Program("analyze") + " diff --format json")
@@ -41,7 +51,9 @@ func Extend(text []byte, horizon time.Duration) (size.Growth, error) {
 	case r.Unit != "bytes" || r.New.realBytes() <= 0:
 		return none, errors.New("the report has no sizes")
 	}
-	r.Growth = r.realGrowth()
+	if stored.ByUsedMemory != nil {
+		r.Growth = stored.ByUsedMemory.Growth
+	}
 	times := horizon.Seconds() / r.Seconds
 	g := size.Growth{
 		Share: max(0, r.Growth) * times / r.New.realBytes(),

@@ -60,6 +60,14 @@ func appendNumber(out []byte, n uint64) []byte {
 	return appendDigits(out, n)
 }
 
+// appendSmallNumber is appendNumber for a column that nearly always has two digits.
+func appendSmallNumber(out []byte, n uint64) []byte {
+	if n < 10 || n >= 100 {
+		return strconv.AppendUint(out, n, 10)
+	}
+	return binary.LittleEndian.AppendUint16(out, uint16(digitPairs[n])+'0'<<8+'0')
+}
+
 // appendDigits appends n, which is not 0. It writes up to eight digits as one word, since
 // the processor cannot predict the length of a size or a slot.
 func appendDigits(out []byte, n uint64) []byte {

@@ -18,6 +18,10 @@ type Sums struct {
 	Sized            uint64 // the keys whose size is known
 	Dated, Forever   uint64 // the keys whose time to live is known; those among them that have none
 	LargestBytes     uint64
+	// UnaskedBytes is the size of the keys with keyset.Key.Unasked, and LargestAskedBytes that of the largest without.
+	UnaskedBytes, LargestAskedBytes uint64
+	// RoughBytes is the size of the keys with keyset.Key.Rough, and LargestRoughBytes that of the largest of them.
+	RoughBytes, LargestRoughBytes uint64
 
 	largestName []byte
 	guessedTTLs uint64
@@ -33,6 +37,15 @@ func (s *Sums) Add(k *keyset.Key) {
 		s.offerLargest(k.Text, k.Bytes)
 		s.Sized++
 		s.Bytes = lists.AddUp(s.Bytes, k.Bytes)
+	}
+	if k.Unasked {
+		s.UnaskedBytes += k.Bytes
+	} else if k.HasBytes {
+		s.LargestAskedBytes = max(s.LargestAskedBytes, k.Bytes)
+	}
+	if k.Rough {
+		s.RoughBytes += k.Bytes
+		s.LargestRoughBytes = max(s.LargestRoughBytes, k.Bytes)
 	}
 	if k.BytesVariance > 0 {
 		s.variance += k.BytesVariance
@@ -65,6 +78,10 @@ func (s *Sums) Join(o *Sums) {
 	s.Keys += o.Keys
 	s.Bytes = lists.AddUp(s.Bytes, o.Bytes)
 	s.Ops = lists.AddUp(s.Ops, o.Ops)
+	s.UnaskedBytes += o.UnaskedBytes
+	s.LargestAskedBytes = max(s.LargestAskedBytes, o.LargestAskedBytes)
+	s.RoughBytes += o.RoughBytes
+	s.LargestRoughBytes = max(s.LargestRoughBytes, o.LargestRoughBytes)
 	s.Sized += o.Sized
 	s.Dated += o.Dated
 	s.Forever += o.Forever

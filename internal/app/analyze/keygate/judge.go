@@ -9,8 +9,10 @@ import (
 	"slotbench/internal/app/analyze/groups"
 	"slotbench/internal/app/analyze/keys"
 	"slotbench/internal/app/analyze/report"
+	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
@@ -47,13 +49,16 @@ type subject struct {
 
 // The reasons why a metric is not known in full.
 const (
-	noSizes     = "the inputs have no sizes; want an RDB file, a running server, or CSV with a column bytes"
-	noTTLs      = "the inputs have no TTLs; want an RDB file, a running server, or CSV with a column ttl"
-	noMatch     = "no key matches the pattern; if there may be none, select the keys with --match instead"
-	notListed   = "summary files, logs and slot statistics do not list all keys"
-	miscounted  = "the server has refused what the correction of its collections needs"
-	someUnsized = "some keys have no size"
-	unchecked   = "a long collection was measured in part, and a filter or a lack of INFO leaves no total to check it; add --replication"
+	noSizes        = "the inputs have no sizes; want an RDB file, a running server, or CSV with a column bytes"
+	noTTLs         = "the inputs have no TTLs; want an RDB file, a running server, or CSV with a column ttl"
+	noMatch        = "no key matches the pattern; if there may be none, select the keys with --match instead"
+	notListed      = "summary files, logs and slot statistics do not list all keys"
+	miscounted     = "the server has refused what the correction of its collections needs"
+	beyondUsed     = "the sizes exceed what the server's used_memory leaves for its keys"
+	roughSizes     = "the server tells the sizes of large collections only roughly; add --replication"
+	streamsUnasked = "some streams were not asked for their pending entries; add --replication"
+	someUnsized    = "some keys have no size"
+	unchecked      = "a long collection was measured in part, and a filter or a lack of INFO leaves no total to check it; add --replication"
 )
 
 // leastCorrectedShare is the least that a hash table takes, as a share of what MEMORY USAGE reports.
@@ -81,7 +86,11 @@ func (j *judge) reading(at int) gate.Reading {
 	case g.Metric == Largest:
 		return j.largest(of, g.pattern == nil)
 	}
-	return j.bytes(of)
+	reading := j.bytes(of)
+	if excess := size.ExcessOfKeys(j.summary); excess > 0 && g.pattern == nil { // it is unknown which keys have it
+		reading.Add(gate.MayBe(beyondUsed, *reading.Value-excess))
+	}
+	return reading
 }
 
 // unvisited returns the number of keys that the summary has only in its sums.
@@ -106,6 +115,8 @@ func (j *judge) whole() subject {
 	}
 	of.gap = ""
 	of.Keys = s.Keys
+	of.RoughBytes = s.RoughBytes
+	of.UnaskedBytes = s.UnaskedBytes
 	if s.HasBytes {
 		of.Sized += j.unvisited()
 		of.Bytes = s.Bytes
@@ -133,6 +144,12 @@ func (j *judge) bytes(of subject) gate.Reading {
 	reading.Detail = human.Counted(of.Keys, "key")
 	j.doubtSizes(&reading, of)
 	reading.Add(gate.NoFail(j.noticeOf(keyset.Overlap)))
+	if off := keyset.RoughShare * float64(of.RoughBytes); off > 0 {
+		reading.Add(gate.MayBe(roughSizes, float64(of.Bytes)-off, float64(of.Bytes)+off))
+	}
+	if of.UnaskedBytes > 0 {
+		reading.Add(gate.MayBe(streamsUnasked, leastOfUnasked(of.Bytes, of.UnaskedBytes)))
+	}
 	return reading
 }
 
@@ -143,6 +160,9 @@ func (j *judge) largest(of subject, ofAll bool) gate.Reading {
 	if ofAll && j.unvisited() > 0 {
 		of.Sums = j.counts.all
 		of.Join(&j.meter.partsLargest)
+		of.UnaskedBytes = s.UnaskedBytes
+		of.LargestAskedBytes = j.counts.all.LargestAskedBytes // summary files do not tell which keys were asked
+		of.LargestRoughBytes = min(of.LargestBytes, s.LargestRoughBytes)
 		margin = max(margin, report.BytesError(s)) // no single key has a wider one
 	}
 	unranked := ofAll && (j.meter.unranked || s.SlotsOnly)
@@ -156,11 +176,25 @@ func (j *judge) largest(of subject, ofAll bool) gate.Reading {
 		reading.Detail = "the key " + report.Shorten(of.LargestName())
 	}
 	j.doubtSizes(&reading, of)
+	if of.UnaskedBytes > 0 {
+		reading.Add(gate.MayBe(streamsUnasked, max(float64(of.LargestAskedBytes), leastOfUnasked(of.LargestBytes, of.UnaskedBytes))))
+	}
+	if rough := float64(of.LargestRoughBytes); rough > 0 {
+		reading.Add(gate.MayBe(roughSizes, max(bytes, (1+keyset.RoughShare)*rough)))
+		if of.LargestRoughBytes == of.LargestBytes {
+			reading.Add(gate.MayBe(roughSizes, (1-keyset.RoughShare)*rough))
+		}
+	}
 	if unranked { // the summary's heaviest keys lack those with long names
 		fullestSlot := slices.Max(s.Bins.BySlot(keyset.Bytes, slot.DefaultCount))
 		reading.Add(gate.UpTo("the inputs do not name their largest key, which may fill its slot", float64(fullestSlot)+margin))
 	}
 	return reading
+}
+
+// leastOfUnasked returns the least that some bytes really are, if as many as possible of them are in unasked streams.
+func leastOfUnasked(bytes, unaskedBytes uint64) float64 {
+	return float64(bytes) - rdb.MostPendingShare*float64(min(unaskedBytes, bytes))
 }
 
 // doubtSizes adds the doubts about a size that more keys could only raise.

@@ -95,7 +95,7 @@ func (r *Report) overview() *human.Document {
 	}
 	add(r.databasesSection())
 	for i := range doc.Sections { // Markdown folds what follows, except for the nodes
-		doc.Sections[i].Role = cmp.Or(doc.Sections[i].Role, human.Answer)
+		doc.Sections[i].Role = cmp.Or(doc.Sections[i].Role, human.Evidence)
 	}
 	add(r.adviceSections()...)
 	add(actual, r.barsSection(), balance)
