@@ -28,6 +28,7 @@ var subjects = map[string]string{
 	"latency-against-load": "capacity-and-costs", "sweeping": "comparing-runs", "nightly": "trends",
 	"offered-load": "load-generation", "own-commands": "load-generation", "soak": "load-generation",
 	"k6": "users-and-iterations", "locust": "users-and-iterations", "iterations": "users-and-iterations", "wait-time": "users-and-iterations",
+	"pipeline": "users-and-iterations", "watch": "users-and-iterations", "shop-checkout": "users-and-iterations",
 	"lock": "locks-and-queues", "queue": "locks-and-queues", "cache-aside": "locks-and-queues", "when": "locks-and-queues",
 	"part-format": "keyspace-inputs", "cache-size": "sizing",
 	"lua-scripts": "reference-server", "raft-repair": "raft-cluster",

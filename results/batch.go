@@ -90,8 +90,10 @@ func (r *Recorder) RecordBatch(worker int, b *request.Batch) {
 		s.read(s.segment(r.windows.segment(b.Due)), inspected)
 	}
 	if len(r.options.Outcomes) > 0 {
+		ofSegment := r.windows.outcomesAt(s, b.Due) // no request of a batch was redirected
 		for i := range b.Items {
-			s.countOutcome(b.Items[i].Op, b.Items[i].Named)
+			s.outcomes.count(b.Items[i].Op, b.Items[i].Named)
+			ofSegment.count(b.Items[i].Op, b.Items[i].Named)
 		}
 	}
 	s.slots.countBatch(b.Items, max(0, b.Done-b.Due))

@@ -20,7 +20,6 @@ type codec struct {
 	reads bool
 	bad   bool // the input is invalid
 
-	isVersion6 bool // of a State, whose redirected requests are among the others
 }
 
 // The largest sizes that a State may contain.
@@ -208,10 +207,8 @@ func (c *codec) shard(s *shard) {
 		c.redirects(&o.redirects)
 		c.dist(o.response)
 		c.dist(o.service)
-		for j := range o.outcomes {
-			c.int(&o.outcomes[j])
-		}
 	}
+	c.outcomes(s.outcomes)
 	s.grow(c.size(len(s.nodes), maxStateNodes))
 	for i := range s.nodes {
 		n := &s.nodes[i]
@@ -227,10 +224,10 @@ func (c *codec) shard(s *shard) {
 	for _, segment := range s.segments {
 		c.int(&segment.requests, &segment.errors, &segment.served, &segment.reads.hits, &segment.reads.misses, &segment.reads.undecided)
 		c.dist(segment.response)
-		if !c.isVersion6 {
-			c.dist(segment.redirected)
-		}
+		c.dist(segment.redirected)
 		c.redirects(&segment.redirects)
+		c.outcomes(segment.outcomes)
+		c.outcomes(segment.redirectedOutcomes)
 	}
 	c.iterations(s)
 	c.redirects(&s.redirects)

@@ -79,8 +79,8 @@ func (w *windows) redirectedIn(due int, done int64) int {
 	return due
 }
 
-// assignRedirected gives each migration the redirects that follow it, without their response times, up
-// to the next migration or fault. Other redirected requests stay in their segments.
+// assignRedirected gives each migration the redirects that follow it, with their outcomes but without their
+// response times, up to the next migration or fault. Other redirected requests stay in their segments.
 func (w *windows) assignRedirected(segments []*segmentShard) {
 	var cause *segmentShard // the last of a migration
 	for i, segment := range segments {
@@ -91,9 +91,11 @@ func (w *windows) assignRedirected(segments []*segmentShard) {
 			cause = nil
 		case cause != nil:
 			cause.redirects.merge(segment.redirects)
+			cause.outcomes.merge(segment.redirectedOutcomes)
 			segment.redirects = Redirects{}
 			continue
 		}
+		segment.outcomes.merge(segment.redirectedOutcomes)
 		segment.response.merge(segment.redirected)
 		if segment.iterations != nil {
 			segment.iterations.merge(segment.redirectedIterations)

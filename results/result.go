@@ -71,7 +71,7 @@ func (r *Recorder) Result(t request.Tally, ratePerSec float64) Result {
 		Intervals:   r.series.intervals(t.Origin, r.options.PlainSeries),
 		Nodes:       nodeResults(m.nodes),
 		Undisturbed: m.calm.result(),
-		Windows:     r.windowResults(m.segments, t.Origin, t.End, totals.Late),
+		Windows:     r.windowResults(m, t.Origin, t.End, totals.Late),
 		Outside:     r.windows.outside(m.segments),
 		Throughputs: r.windows.throughputs(m.segments, t.Origin, t.End, totals.Late),
 	}
@@ -179,6 +179,7 @@ func (s *shard) add(from *shard) {
 	for i := range from.iterations {
 		s.iterations[i].merge(&from.iterations[i])
 	}
+	s.outcomes.merge(from.outcomes)
 	s.grow(len(from.nodes))
 	for i := range from.nodes {
 		s.nodes[i].merge(&from.nodes[i])
@@ -212,9 +213,6 @@ func (o *opShard) merge(from *opShard) {
 	o.redirects.merge(from.redirects)
 	o.response.merge(from.response)
 	o.service.merge(from.service)
-	for i, n := range from.outcomes {
-		o.outcomes[i] += n
-	}
 }
 
 func (p *pacingShard) merge(from *pacingShard) {
@@ -260,7 +258,7 @@ func (r *Recorder) totals(m *shard, e extent) Totals {
 		HistogramRange: histogramRange,
 	}
 	t.Iterations = r.iterations(m, t.RateSeconds())
-	t.Outcomes = r.outcomes(m, t.RateSeconds())
+	t.Outcomes = r.outcomes(m.outcomes, t.RateSeconds())
 	if r.options.Waits {
 		t.WakeLag = new(m.pacing.lag.latency())
 	}

@@ -181,6 +181,7 @@ func (t *series) intervals(origin int64, plain bool) []Interval {
 // Live is an approximate snapshot of a run that is still in progress.
 type Live struct {
 	Requests, Errors int64 // completed requests; the latest few of each worker may be missing
+	Conditional      int64 // those of them that are steps with `when`, which do not count toward a run's length
 	// The fields below describe the last complete interval. A worker
 	// completes an interval when it gets a reply in a later one. If Until
 	// does not advance, the workers are not getting replies.
@@ -217,6 +218,7 @@ func (r *Recorder) Live() Live {
 func (l *Live) add(p *progress, process int) {
 	l.Requests += p.requests
 	l.Errors += p.errors
+	l.Conditional += p.conditional
 	if lag := float64(p.lag) / 1e3; lag > l.LagP99US {
 		l.LagP99US, l.Latest = lag, process
 	}

@@ -12,7 +12,7 @@ import (
 
 // stateVersion is the version of the format in which State writes a recorder's
 // content. It is the first byte. Increase it when the format changes.
-const stateVersion = 8
+const stateVersion = 9
 
 // maxStateBytes is the largest size of a State after decompression.
 const maxStateBytes = 1 << 30
@@ -78,10 +78,10 @@ func (r *Recorder) Add(state []byte, nodes []int) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errState, err)
 	}
-	if len(text) == 0 || (text[0] != stateVersion && text[0] != 6) {
+	if len(text) == 0 || text[0] != stateVersion {
 		return errState
 	}
-	c := &codec{text: text, at: 1, reads: true, isVersion6: text[0] == 6}
+	c := &codec{text: text, at: 1, reads: true}
 	from, other := newShard(&r.options, 0), series{}
 	other.init(int64(r.options.Interval))
 	c.shard(from)
@@ -167,6 +167,7 @@ func (t *series) add(from *series) error {
 // progress holds the current figures of a recorder, in this or another process.
 type progress struct {
 	requests, errors, lag int64
+	conditional           int64 // as in Live
 	until, width          int64 // end and length of the last complete interval; 0: there is none
 	succeeded             int64 // successful requests in that interval
 	last, total           *coarseDist
@@ -174,12 +175,9 @@ type progress struct {
 }
 
 func (c *codec) progress(p *progress) {
-	c.int(&p.requests, &p.errors, &p.lag, &p.until, &p.width, &p.succeeded)
+	c.int(&p.requests, &p.errors, &p.conditional, &p.lag, &p.until, &p.width, &p.succeeded)
 	c.coarse(p.last)
 	c.coarse(p.total)
-	if c.reads && c.at == len(c.text) { // the news of older releases end here
-		return
-	}
 	c.liveTallies(&p.names.ops)
 	c.liveTallies(&p.names.iterations)
 }
@@ -205,6 +203,7 @@ func (r *Recorder) ownProgress() (p *progress, hitRatio *float64) {
 	for _, s := range r.parts() {
 		p.requests += s.live.requests.Load()
 		p.errors += s.live.errors.Load()
+		p.conditional += s.live.conditional.Load()
 		p.lag = max(p.lag, s.live.lag.Load())
 	}
 	return p, s.reads.ratio()

@@ -2,7 +2,6 @@ package results
 
 import (
 	"cmp"
-	"encoding/base64"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -177,17 +176,4 @@ func FuzzState(f *testing.F) {
 		_ = r.series.add(&t) // returns an error if the intervals differ
 		_ = r.Hear(0, text)
 	})
-}
-
-// TestAddReadsVersion6 has the state of an earlier release, with requests of 1, 2 and 3 µs.
-func TestAddReadsVersion6(t *testing.T) {
-	state, _ := base64.StdEncoding.DecodeString("KLUv/WQyQJ0EAIIIGB6QMQAeDRAkObLrcZe6L5X+y/1r5cMHBDUytUdyvnU/BTQa6Z+IopEwUM2aVP/UW9Z8UHD0fn" +
-		"uLhwlPwsNTLmWLA/i/gDJwILIQeZQpx/wf08una4iAIGNUiaZc8/17GxAAUh3xOQBHgHX1BFgW5gDGkWCAEQX9Ab/Kymx3FrBACxrgFPeZOvRTHAsneSBzTwgwkj8=")
-	r := NewRecorder(RecorderOptions{Ops: []string{"GET"}, TagsOneIn: -1})
-	if err := r.Add(state, nil); err != nil {
-		t.Fatal(err)
-	}
-	if got := r.Result(request.Tally{}, 0).Totals.Response; got.Count != 3 || got.Max != 3 {
-		t.Errorf("got %+v", got)
-	}
 }

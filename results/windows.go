@@ -150,6 +150,8 @@ type Window struct {
 	LowerBounds LowerBounds `json:"lower_bounds_from_us,omitempty" csv:"-"`
 	// Iterations holds the durations of the iterations, however few. It is nil if there were none.
 	Iterations *Latency `json:"iteration_us,omitempty" csv:"-"`
+	// Outcomes holds the named replies, as in Totals. Those of a migration include the requests that it redirected later.
+	Outcomes []OutcomeCount `json:"outcomes,omitempty" csv:"-"`
 	// ServedPerSec is the throughput by the time of the replies, as in Throughputs. Only the
 	// periods of a migration have it.
 	ServedPerSec *float64 `json:"served_per_sec,omitempty" csv:"-"`
@@ -171,9 +173,10 @@ type EventWindow struct {
 // its throughput by node unknown. Nobody counts from which nodes they come.
 const maxLateShare = 0.01
 
-// windowResults computes the windows from the merged segments. The run lasted
+// windowResults computes the windows from the merged shard. The run lasted
 // from origin to end, and late is Totals.Late. A window that was still open ends with the run.
-func (r *Recorder) windowResults(segments []*segmentShard, origin, end, late int64) []EventWindow {
+func (r *Recorder) windowResults(m *shard, origin, end, late int64) []EventWindow {
+	segments := m.segments
 	w := &r.windows
 	set := int(w.set.Load())
 	edge := func(i int) int64 {
@@ -188,13 +191,14 @@ func (r *Recorder) windowResults(segments []*segmentShard, origin, end, late int
 	within := func(i int) int64 { return min(edge(i), max(end, origin)) }
 	// stretch returns the sum of the segments between two edges. For a migration, it also fills byNode.
 	stretch := func(span windowSpan, first, last int, byNode *nodePeriod) (Window, Redirects) {
-		sum := newSegment(len(r.options.Iterations) > 0)
+		sum := m.newSegment()
 		for i := first + 1; i <= last && i < len(segments); i++ {
 			sum.merge(segments[i])
 		}
 		from, to := within(first), within(last)
 		window := sum.window(from-origin, to-from)
 		seconds := window.Seconds - (w.restSeconds(to) - w.restSeconds(from))
+		window.Outcomes = r.outcomes(sum.outcomes, seconds)
 		if span.migration && seconds > 0 {
 			inTime := sum.served
 			if to >= end {
@@ -280,6 +284,8 @@ func (s *segmentShard) merge(from *segmentShard) {
 	s.redirected.merge(from.redirected)
 	s.redirects.merge(from.redirects)
 	s.byNode.merge(&from.byNode)
+	s.outcomes.merge(from.outcomes)
+	s.redirectedOutcomes.merge(from.redirectedOutcomes)
 	if s.iterations != nil {
 		s.iterations.merge(from.iterations)
 		s.redirectedIterations.merge(from.redirectedIterations)

@@ -85,7 +85,9 @@ func refusal(name string) string {
 		return "reads a stream for a consumer; use the consumers section; consumers receive what the XADD operations write"
 	case c.Is(keyspec.Waits):
 		return "may block its connection, and with it the requests behind it; use a non-blocking command"
-	case c.Is(keyspec.Transacts | keyspec.Watches):
+	case c.Is(keyspec.Watches):
+		return "belongs to the other syntax: " + useCommands + ", as in " + watchExample
+	case c.Is(keyspec.Transacts):
 		return "is only one part of a transaction; list the commands under steps, and set transaction: true"
 	case c.Is(keyspec.RunsScript|keyspec.StoresScripts) && !c.Is(keyspec.ByHash):
 		return `cannot be used directly; write the script under scripts and call it by "EVALSHA {script:NAME} 1 {key}"`

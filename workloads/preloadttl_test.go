@@ -96,6 +96,8 @@ func TestSkippedGapsChangeNoLife(t *testing.T) {
 	replaces := Mix{Command: "SET", TTL: "10s:1,30s:1"}
 	for name, operations := range map[string][]Mix{
 		"every write replaces the life": {replaces},
+		"with a fixed TTL":              {{Command: "SET", TTL: "20s"}},
+		"with a range of TTLs":          {{Command: "SET", TTL: "10s-30s"}},
 		"some writes remove the TTL":    {replaces, {Command: "GETSET {key} {value}"}},
 		"some act only on missing keys": {replaces, {Name: "add", Command: "SET {key} {value} NX EX 20"}},
 		"some act only on live keys":    {replaces, {Command: "GETEX", TTL: "20s"}},

@@ -159,9 +159,15 @@ func (f *family) askedKeyBytes(probabilities []float64) (mean float64, byBin []f
 	var key []byte
 	byBin = make([]float64, sizeBins)
 	for n, probability := range probabilities {
-		key, _ = f.appendKey(key[:0], int64(n))
-		mean += probability * float64(len(key))
-		byBin[sizeBin(len(key))] += probability
+		var keyBytes int
+		if f.stencils != nil {
+			keyBytes = f.stencils.forNumber(uint64(n)).keyLen
+		} else {
+			key, _ = f.appendKey(key[:0], int64(n))
+			keyBytes = len(key)
+		}
+		mean += probability * float64(keyBytes)
+		byBin[sizeBin(keyBytes)] += probability
 	}
 	return mean, byBin
 }

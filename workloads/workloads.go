@@ -22,7 +22,7 @@ var presetGroups = []struct {
 }{
 	{"to begin with", []string{"mixed", "uniform"}},
 	{"scenarios (synthetic)", []string{"e-commerce", "cart", "feed", "rate-limiter", "leaderboard", "session", "pubsub", "shop-visit"}},
-	{"steps that depend on replies (synthetic)", []string{"lock", "queue", "cache-aside"}},
+	{"steps that depend on replies (synthetic)", []string{"lock", "queue", "cache-aside", "shop-checkout"}},
 	{"bulk writes and a single slot", []string{"seed-write", "seed-slot"}},
 	{"YCSB core, records as hashes", []string{"ycsb-a", "ycsb-b", "ycsb-c", "ycsb-d", "ycsb-e", "ycsb-f"}},
 	{"YCSB core, records as strings", []string{"ycsb-a-strings", "ycsb-b-strings", "ycsb-c-strings"}},

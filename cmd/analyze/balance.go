@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -157,7 +156,7 @@ func newBalance(p *program) *cobra.Command {
 }
 
 // readPlan reads the file of --plan, if that is given.
-func (o *balanceOptions) readPlan(flags *pflag.FlagSet) error {
+func (o *balanceOptions) readPlan(flags *pflag.FlagSet) (err error) {
 	if o.planFile == "" && o.run.AcceptDoubts {
 		return app.Usagef("--accept-doubts is for the doubts of a plan file: add --plan FILE")
 	} else if o.planFile == "" {
@@ -168,15 +167,8 @@ func (o *balanceOptions) readPlan(flags *pflag.FlagSet) error {
 			return app.Usagef("--%s is for choosing the moves, but --plan gives them: leave one out", name)
 		}
 	}
-	file, err := os.Open(o.planFile)
-	if err != nil {
-		return app.Usagef("--plan: %w", err)
-	}
-	defer file.Close()
-	if o.run.Plan, err = rebalance.ReadPlan(file); err != nil {
-		return app.Usagef("--plan %s: %w", o.planFile, err)
-	}
-	return nil
+	o.run.Plan, err = balance.ReadPlanFile(o.planFile)
+	return err
 }
 
 // checkFlags parses the flags that do not depend on the cluster.

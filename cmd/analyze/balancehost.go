@@ -62,6 +62,17 @@ func (h *balanceHost) Read(ctx context.Context, sample int, useSlotStats bool) (
 	return summary, err
 }
 
+// ReadSizes implements balance.Host.
+func (h *balanceHost) ReadSizes(ctx context.Context, sample int, useSlotStats bool) (*keyset.Summary, error) {
+	p := h.program
+	inputs, described, notices := slices.Clone(p.inputs), slices.Clone(p.described), slices.Clone(p.notices)
+	defer func() { p.inputs, p.described, p.notices = inputs, described, notices }()
+	reading := h.round.reading
+	reading.live.sample = sample
+	reading.monitor = 0
+	return p.read(ctx, &reading, []string{h.round.topology}, keyset.Options{UseSlotStats: useSlotStats, Rough: h.hasPlan})
+}
+
 // Record implements balance.Host.
 func (h *balanceHost) Record(ctx context.Context) (*keyset.Summary, error) {
 	reading := h.round.reading

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -139,17 +140,32 @@ func dumpUsing(t *testing.T, keys, used int, aux ...string) string {
 	return writeFile(t, "dump.rdb", rdbOf(numbered("{bits}:%d", keys, 80_000), append(aux, "used-mem", fmt.Sprint(used))...))
 }
 
-func TestSizesBeyondUsedMemoryAreScaled(t *testing.T) {
-	before, after := dumpUsing(t, 10, 1e6), dumpUsing(t, 100, 2e6)
-	diff := []string{"diff", before, after, "--interval", "1d", "--node-memory", "12mb", "--empty-server", "0", "--key-overhead", "0"}
-	expect(t, append(diff, "--gate", "full > 9d", "--gate", "growth < 2mb"), "+1.00 MB in 1 day by used_memory", "10 days after NEW", "uses 2.00 MB")
-	if code, stdout, _ := analyze(t, "", append(diff, "--nodes", "2", "--gate", "full > 9d")...); code != gate.ExitBroken {
-		t.Errorf("with two nodes: exit %d: %s", code, stdout)
+// The buffers that the server of OLD has freed must not make up for new keys.
+func TestUsedMemoryNeverReducesTheGrowth(t *testing.T) {
+	before, after := dumpUsing(t, 50, 7e6), dumpUsing(t, 100, 7e6)
+	if r := diffOfADay(t, before, after, "--gate", "growth < 2mb"); r.Growth < 4e6 || r.Gates[0].Outcome != gate.Broken {
+		t.Errorf("50 new keys of 82 kB: %+v", r)
 	}
+}
+
+func TestUsedMemoryBoundsAPlanOfNodes(t *testing.T) {
+	before, after := dumpUsing(t, 10, 1e6), dumpUsing(t, 100, 2e6)
 	size := []string{"size", after, "--node-memory", "8mb", "--empty-server", "0", "--key-overhead", "0"}
 	expect(t, size, "1 node of 8.00 MB, for 2.00 MB of keys", "#sizes_exceed_used_memory")
-	day := writeFile(t, "day.json", expect(t, append(diff, "--format", "json")))
-	expect(t, append(size, "--growth", day, "--horizon", "2d"), "for 4.00 MB of keys")
+
+	// Release 0.15.0 stored the growth by used_memory beside that of the sizes.
+	var report map[string]any
+	if err := json.Unmarshal([]byte(expect(t, []string{"diff", before, after, "--interval", "1d", "--format", "json"})), &report); err != nil {
+		t.Fatal(err)
+	}
+	report["by_used_memory"] = map[string]any{"old_used_memory": 1e6, "new_used_memory": 2e6, "growth": 1e6}
+	delete(report, "trend")
+	delete(report, "slots")
+	stored, err := json.Marshal(report)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(t, append(size, "--growth", writeFile(t, "day.json", string(stored)), "--horizon", "2d"), "for 4.00 MB of keys")
 }
 
 func TestUnusedRoomIsDividedWithTheKeys(t *testing.T) {

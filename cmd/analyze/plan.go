@@ -246,8 +246,7 @@ func (o *planOptions) addCountFor(f *pflag.FlagSet) {
 
 // counting returns the value of keyset.Options.CountFor.
 func (o *planOptions) counting(inputs []string) time.Duration {
-	wanted := slices.Contains(o.plan.Measures, plan.Ops) && o.reading.monitor == 0
-	if !wanted || len(inputs) != 1 || !keyset.IsLive(inputs[0]) || o.plan.Slots != int(slot.DefaultCount) {
+	if !o.plan.CountsRequests(inputs, o.reading.monitor) {
 		return 0
 	}
 	return o.countFor

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -124,20 +123,7 @@ func (o *planOptions) validateMeasures(f *faults) {
 	if o.reading.monitor > 0 && len(o.by) == 0 {
 		o.by = []string{"ops"}
 	}
-	for _, name := range o.by {
-		m := slices.Index(plan.MeasureNames, name)
-		switch {
-		case name == "count" && len(o.by) == 1:
-			o.plan.ByCount = true
-		case name == "count":
-			f.addf("--by count is the rule of --cluster rebalance and cannot be combined; to balance slot counts together with other " +
-				"measures, use slots")
-		case m < 0:
-			f.addf("--by %q: want bytes, keys, ops, slots or count", name)
-		case !slices.Contains(o.plan.Measures, plan.Measure(m)):
-			o.plan.Measures = append(o.plan.Measures, plan.Measure(m))
-		}
-	}
+	f.add(o.plan.SetMeasures(o.by))
 }
 
 func (o *planOptions) validateTimes(f *faults, now time.Time) {

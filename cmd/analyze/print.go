@@ -21,6 +21,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/base/outfile"
 	"slotbench/internal/text/cli"
+	"slotbench/internal/text/gist"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 )
@@ -44,7 +45,7 @@ func (o *outputFlags) add(cmd *cobra.Command, tables ...string) {
 	f.StringVar(&o.format, "format", output.Table, human.Enumerate(o.formats, "or"))
 	cli.SetChoices(f, "format", o.formats...)
 	f.StringVar(&o.folder, "out", "", "also write the report in every format into this `folder`")
-	markOutput(f, "out", lists.Map(o.formats, o.fileName)...)
+	markOutput(f, "out", append(lists.Map(o.formats, o.fileName), o.name+gist.Extension)...)
 }
 
 // fileName returns the name of a format's file in the folder.
@@ -86,7 +87,16 @@ func (o *outputFlags) save(r output.Report) error {
 			failed = cmp.Or(failed, err)
 		}
 	}
-	return failed
+	return cmp.Or(failed, o.saveGist(r))
+}
+
+// saveGist writes what loadgen report shows of a report. That has neither the inputs nor the code to make it again.
+func (o *outputFlags) saveGist(r output.Report) error {
+	text, err := gist.Of(r.Document(output.View{Medium: gist.Medium})).Encode()
+	if err != nil {
+		return err
+	}
+	return outfile.Write(filepath.Join(o.folder, o.name+gist.Extension), text, reportMode)
 }
 
 // saveMarkdown writes a report as Markdown with its charts beside it, and removes the

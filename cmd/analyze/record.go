@@ -2,10 +2,13 @@ package main
 
 import (
 	"errors"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/analyze/record"
@@ -24,6 +27,9 @@ const recordExamples = `  # record 30 seconds, and replay them on Redis and on V
   analyze record redis://127.0.0.1:7000 --duration 30s --out shop
   loadgen versus local:redis local:valkey -w shop
 
+  # add the source of a Lua script that the recording calls
+  analyze record shop --script limiter.lua
+
   # its hot keys; a workload of the same shape, without its values
   analyze top shop --by ops
   analyze fit shop > shop.yaml`
@@ -38,21 +44,34 @@ unsent lines would cost the server keys. The folder holds real keys and values
 but no password of the server, and only its owner may read it. Ctrl-C ends the
 logs early, and leaves a usable recording.
 
+Redis does not reveal the source of a script that was loaded earlier, so record
+names the scripts that it lacks. Give their files with --script: the recording
+keeps those that its logs call, and no replay needs the flag. With the FOLDER of
+a recording in place of URL, record adds them to that, and reads no server.
+
 Exit status: 0 if the recording was saved; 1 if not, or if a failure cut it
 short or left out keys; 2 for an invalid command line.`
 
 func newRecord(p *program) *cobra.Command {
 	o := record.Options{Say: p.say, Watch: p.progress.Watch}
 	var connection connectionFlags
+	var scripts []string
 	choices := []string{record.Auto, record.All, record.Touched}
 	cmd := &cobra.Command{
-		Use:     "record URL",
+		Use:     "record URL|FOLDER",
 		Short:   "Record the keys and the traffic of a server, for a replay",
 		Long:    recordLong,
 		Example: recordExamples,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 || !keyset.IsLive(args[0]) {
-				return app.Usagef("want the URL of one running server or cluster, such as redis://127.0.0.1:6379 (see %s record --help)", shell.Program("analyze"))
+			if err := checkRecordArgs(args); err != nil {
+				return err
+			}
+			sources, err := record.ReadSources(scripts)
+			if err != nil {
+				return app.Usagef("--script: %w", err)
+			}
+			if !keyset.IsLive(args[0]) {
+				return p.addToRecording(cmd.LocalNonPersistentFlags(), args[0], sources)
 			}
 			f := &faults{}
 			connection.validate(f, args)
@@ -74,10 +93,10 @@ func newRecord(p *program) *cobra.Command {
 			outcome, failed := record.Outcome(r, o.Duration, cmd.Context().Err() != nil)
 			p.say(outcome)
 			p.sayNotices(r.Notices...)
-			if failed {
-				return errors.New("the recording is incomplete, but what it holds can be used")
+			if _, err = p.addSources(r, sources); failed {
+				return errors.Join(err, errors.New("the recording is incomplete, but what it holds can be used"))
 			}
-			return nil
+			return err
 		},
 	}
 	f := cmd.Flags()
@@ -85,10 +104,61 @@ func newRecord(p *program) *cobra.Command {
 	f.StringVar(&o.Dir, "out", "recording", "new or empty `folder` for the recording")
 	f.StringVar(&o.Keys, "keys", record.Auto, "which keys to save: all; touched (those in the log, read after it); or auto "+
 		"(all, unless they use more than 1 GiB, a server is nearly full, or replication is forbidden)")
+	f.StringArrayVar(&scripts, "script", nil, "`file` with Lua that the traffic calls, to keep in the recording; may be repeated")
 	addAllowEviction(f, &o.AllowEviction)
 	cli.SetChoices(f, "keys", choices...)
 	connection.add(f)
 	return cmd
+}
+
+// checkRecordArgs returns a usage error unless the arguments are one server or one recording.
+func checkRecordArgs(args []string) error {
+	want := "want the URL of one running server or cluster, such as redis://127.0.0.1:6379, " +
+		"or the folder of a recording to add scripts to (see " + shell.Program("analyze") + " record --help)"
+	if len(args) == 1 && (keyset.IsLive(args[0]) || recording.Is(args[0])) {
+		return nil
+	}
+	if len(args) != 1 || strings.Contains(args[0], "@") { // a mistyped URL may hold a password
+		return app.Usagef("%s", want)
+	}
+	if _, err := os.Stat(args[0]); err != nil {
+		return app.Usagef("%w; %s", err, want)
+	}
+	return app.Usagef("%s has no %s; %s", args[0], recording.ManifestName, want)
+}
+
+// addToRecording adds sources to an existing recording.
+func (p *program) addToRecording(flags *pflag.FlagSet, dir string, sources []record.Source) error {
+	f := &faults{}
+	flags.VisitAll(func(flag *pflag.Flag) {
+		if flag.Changed && flag.Name != "script" {
+			f.addf("--%s is for a new recording, but %s exists: leave it out, or give the URL of a server", flag.Name, dir)
+		}
+	})
+	if err := f.err(); err != nil {
+		return err
+	}
+	r, err := recording.Open(dir)
+	if err != nil {
+		return err
+	}
+	complete, err := p.addSources(r, sources)
+	if complete {
+		p.say(dir + " has the source of every script that it calls")
+	}
+	return err
+}
+
+// addSources adds sources to a recording, and says which it lacks. It reports whether it has all.
+func (p *program) addSources(r *recording.Recording, sources []record.Source) (complete bool, err error) {
+	found, err := record.AddSources(r, sources)
+	if err != nil {
+		return false, err
+	}
+	for _, message := range found.Messages() {
+		p.say(message)
+	}
+	return len(found.Lacking) == 0, nil
 }
 
 // topologyOf returns where the only input has the owners of its slots, or "".

@@ -52,3 +52,31 @@ func TestCacheReadsTheINFOOfARecording(t *testing.T) {
 		expect(t, []string{"cache", r.Dir, "--value-size", "10kb"}, want...)
 	}
 }
+
+func TestFitKeepsTheRecordedSlots(t *testing.T) {
+	testkit.Long(t)
+	r := &recording.Recording{Dir: t.TempDir()}
+	r.Cluster = true
+	r.Nodes = []recording.Node{
+		{Log: "1.log", Dump: "1.rdb", Before: "info", Slots: "0-9999"},
+		{Log: "2.log", Dump: "2.rdb", Before: "info", Slots: "10000-16383"},
+	}
+	keys := shard(numbered("user:%d", 900, 10), 0, 2)
+	err := r.Save()
+	for name, text := range map[string]string{
+		"1.rdb": rdbOf(keys), "1.log": `1700000000.000100 [0 a:1] "get" "` + keys[0].name + "\"\n", "2.rdb": rdbOf(nil), "2.log": "",
+		"info": "redis_version:7.0.15\r\n",
+	} {
+		err = errors.Join(err, os.WriteFile(r.Path(name), []byte(text), 0o600))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	const end = "- node: 0\n  slots: 0-9999\n- node: 1\n  slots: 10000-16383\n"
+	if text := expect(t, []string{"fit", r.Dir}); !strings.HasSuffix(text, end) {
+		t.Errorf("the file does not end with the slots of the nodes:\n%s", text)
+	}
+	if text := expect(t, []string{"fit", r.Dir, "--by-slot=false"}); strings.Contains(text, "- node:") {
+		t.Errorf("the keys are in other slots, but the file has the recorded layout:\n%s", text)
+	}
+}

@@ -8,7 +8,6 @@ import (
 
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
-	"slotbench/server/node/nodetest"
 )
 
 // TestAnswerOnATerminal checks that a run or a comparison which lacks consent asks once, and writes only after a yes.
@@ -29,7 +28,7 @@ func TestAnswerOnATerminal(t *testing.T) {
 			args := strings.Fields("run --keys 10 --keep --rate 0 --warmup 0s -n 10 -c 1 --files=false --timeout " + testkit.Timeout.String())
 			var server *peer.Conn
 			for range c.systems {
-				addr := nodetest.Start(t)
+				addr := startBuiltIn(t)
 				server = peer.Dial(t, addr)
 				server.Text("SET", "mine", "1")
 				args = append(args, "redis://"+addr)

@@ -123,7 +123,7 @@ var setByLine = []string{
 var describedByLine = []string{"workload", "command", "command-weight", "command-clients", "preload", "ratio", "popularity", "ttl", "slot", "fill-misses", "keep", "reuse"}
 
 func (o *compatCommand) runLine(cmd *cobra.Command, args []string) error {
-	theirs, ours := compat.Split(args, isSystem)
+	theirs, ours := compat.Split(args, describesSystem)
 	for _, own := range []string{"--print", "--help", "--help-all"} { // the originals have no use for these
 		if slices.Contains(theirs, own) {
 			theirs = slices.DeleteFunc(slices.Clone(theirs), func(word string) bool { return word == own })
@@ -147,6 +147,7 @@ func (o *compatCommand) runLine(cmd *cobra.Command, args []string) error {
 	if len(rest) > 0 {
 		return app.Usagef("%.40q after -- is not a flag of loadgen", rest[0])
 	}
+	o.separateTarget()
 	if o.line, err = o.translate(cmd.CalledAs(), theirs); err != nil {
 		return app.Usagef("%s: %w", cmd.Name(), err)
 	}
@@ -167,6 +168,9 @@ func (o *compatCommand) runLine(cmd *cobra.Command, args []string) error {
 	o.options.Line = o.line.Line()
 	flags, err := o.applyLine(f)
 	if err != nil {
+		return err
+	}
+	if err := o.applyOwnFlags(f.Changed); err != nil {
 		return err
 	}
 	for _, n := range o.line.Notices {

@@ -11,9 +11,11 @@ import (
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/live"
 	"slotbench/internal/text/output"
 	"slotbench/results/assess"
+	"slotbench/results/compare"
 	"slotbench/workloads"
 )
 
@@ -30,10 +32,32 @@ func (o *compatCommand) testFolder(index int, spec *workloads.Spec) string {
 	return fmt.Sprintf("%02d-%s", index+1, rundir.FileName(strings.TrimPrefix(spec.Name, o.line.Program+"-")))
 }
 
-// newSuite returns the suite of a line that makes comparisons, or nil if it has no fixed
-// list of several tests. The runs of memtier are repetitions of one test.
+// isSuite reports whether the line has a fixed list of several tests. The runs of memtier are repetitions of one test.
+func (o *compatCommand) isSuite(specs []*workloads.Spec) bool {
+	return len(specs) > 1 && !o.line.Forever && o.line.Program != compat.MemtierProgram
+}
+
+// sharesTable reports whether one table replaces the reports of a line that runs each test once.
+func (o *compatCommand) sharesTable(specs []*workloads.Spec) bool {
+	return o.isSuite(specs) && isForPeople(o.format) && !o.details
+}
+
+// printTests prints that table for the runs of the first tests, if there are any.
+func (o *compatCommand) printTests(runs []compare.Run, specs []*workloads.Spec) error {
+	if len(runs) == 0 {
+		return nil
+	}
+	notRun := lists.Map(specs[len(runs):], func(spec *workloads.Spec) string { return spec.Name })
+	found, err := versus.OfTests(runs, notRun)
+	if err != nil { // the runs need their own reports
+		return reportRuns(o.program, o.format, runs)
+	}
+	return o.write(found, o.format)
+}
+
+// newSuite returns the suite of a line that makes comparisons, or nil if the line is none.
 func (o *compatCommand) newSuite(folder string, specs []*workloads.Spec) *lineSuite {
-	if len(specs) < 2 || o.line.Forever || o.line.Program == compat.MemtierProgram {
+	if !o.isSuite(specs) {
 		return nil
 	}
 	s := &lineSuite{

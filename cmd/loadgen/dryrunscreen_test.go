@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"math"
 	"regexp"
 	"strings"
 	"testing"
@@ -34,5 +36,18 @@ func TestTheOverheadOfNodesIsNamedIfItMatters(t *testing.T) {
 		if text := p.stdout.String(); strings.Contains(text, "without any key") != want || (want && !strings.Contains(text, "refuses writes")) {
 			t.Errorf("--total-memory %s:\n%s", flags, text)
 		}
+	}
+}
+
+func TestDryRunCountsTheMemoryOfReplicas(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	p := start(t, "--nodes", "2", "--replicas", "1", "--keys", "500k", "--rate", "100", "--migrate", "0", "--dry-run")
+	p.expectExit(exitOK)
+	text := strings.Join(strings.Fields(p.stdout.String()), " ")
+	var primaries, all float64
+	_, sums, _ := strings.Cut(text, "All 2 nodes together: ")
+	if _, err := fmt.Sscanf(sums, "%g MB. With 2 replicas: %g MB", &primaries, &all); err != nil || math.Abs(all-2*primaries) > 2 {
+		t.Errorf("want twice the memory with a replica for each node (%v):\n%s", err, text)
 	}
 }

@@ -25,6 +25,7 @@ import (
 
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/host/hosttest"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
 	"slotbench/results"
 	"slotbench/targets/launch"
@@ -69,6 +70,14 @@ func TestMain(m *testing.M) {
 
 // childArgs are the first arguments of the servers that loadgen starts from its own binary.
 var childArgs = []string{system.NodeArg, system.ResponderArg}
+
+// startBuiltIn starts an empty standalone server, and returns its address. A server in this
+// process would share its heap and its garbage collector with the simulations of other
+// tests, and may then not answer for seconds. So it gets a process of its own.
+func startBuiltIn(t *testing.T) (addr string) {
+	t.Helper()
+	return peer.StartCommand(t, binary, system.NodeArg)
+}
 
 // loadgenProcess is a running loadgen. Each one runs a binary at its own path,
 // so that the test can find the processes that it starts.

@@ -122,8 +122,9 @@ func TestRemovedNodesLoseNoKey(t *testing.T) {
 	p := start(t, withEvents(slices.Concat(args, lightSteps),
 		"at=next+0s failover node=0", "at=next+0s failover node=1", "at=next+0s failover node=2", remove)...)
 	p.expectExit(exitOK)
-	if rec := p.record(); rec.Totals.Errors > 0 || rec.Integrity.Keys != 2000 {
-		t.Errorf("%d errors, and the read-back found %+v", rec.Totals.Errors, rec.Integrity)
+	// A request can reach a node just as it is removed. The exit code shows that the event explains such errors.
+	if rec := p.record(); rec.Integrity.Keys != 2000 || rec.Integrity.Lost > 0 {
+		t.Errorf("the errors are %v, and the read-back found %+v", rec.Totals.ErrorKinds, rec.Integrity)
 	}
 }
 

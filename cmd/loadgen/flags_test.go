@@ -47,6 +47,7 @@ var comparedAs = map[string]string{
 	"workload":                "value-size ratio popularity ttl slot phase command command-weight command-clients preload value-file value-lines",
 	"version":                 "binary",
 	"mode":                    "emulated address-only",
+	"slot layout":             "topology",
 	"server options":          "server-arg",
 	"library":                 "driver-option",
 	"rate":                    "speed",
@@ -75,7 +76,7 @@ var notCompared = map[string]string{
 
 func TestComparisonsSeeEachFlag(t *testing.T) {
 	seen := strings.Fields(strings.Join(slices.Collect(maps.Values(notCompared)), " "))
-	for _, f := range facets.Of(&results.Record{Config: results.Config{MigrateSlots: 1}, Migrations: []results.Migration{{}}}) {
+	for _, f := range facets.Of(&results.Record{Config: results.Config{MigrateSlots: 1, LayoutDigest: "1"}, Migrations: []results.Migration{{}}}) {
 		seen = append(seen, strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(f.Path, "--")), " ", "-"))
 		seen = append(seen, strings.Fields(comparedAs[f.Path])...)
 	}
@@ -104,7 +105,7 @@ func TestComparisonsKeepTheValueOfEachFlag(t *testing.T) {
 	}
 	// given returns new options in which the flag has the first value that changes them.
 	given := func(name string) *run.Options {
-		for _, value := range []string{"7", "7s", "true", "false", "0.7", "7%", "3:7", "a=b", file} {
+		for _, value := range []string{"7", "7s", "true", "false", "0.7", "7%", "3:7", "a=b", "even", file} {
 			o := base()
 			if ownFlags(o).Set(name, value) == nil && !reflect.DeepEqual(o, base()) {
 				return o

@@ -23,16 +23,22 @@ func TestHelpIsTrue(t *testing.T) {
 	testkit.Long(t)
 	const commands = `1700000000.000001 [0 127.0.0.1:5000] "SET" "a" "1"` + "\n"
 	const existing = "admin-port-offset tls-skip-verify address-only allow-data overwrite allow-eviction allow-lost-writes keep reuse"
+	files := map[string]string{"monitor.log": commands}
+	for name, text := range testkit.ReadTree(t, unevenRecording(t)) {
+		files["uneven/"+name] = text
+	}
 	helptest.Check(t, helptest.Program{
 		Root:    func(stdout io.Writer) *cobra.Command { return newRoot(newProgram(stdout, io.Discard)) },
 		Refuses: isUsageError,
-		Files:   map[string]string{"monitor.log": commands},
+		Files:   files,
 		Companions: []string{
 			existing + ": --target rediss://HOST:PORT",
 			existing + ": rediss://HOST:PORT rediss://new:6379",
 			"emulated: --target local:dragonfly",
 			"emulated: local:dragonfly local:dragonfly",
 			"speed amplify: --workload monitor.log",
+			"topology: --workload uneven",
+			"topology: uneven",
 			"strategy: --duration 10s --migrate 10",
 			"wait-limit read-from: --nodes 3 --replicas 1 --wait-replicas 1",
 			"agents: --listen 127.0.0.1:0",

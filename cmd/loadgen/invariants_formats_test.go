@@ -44,7 +44,8 @@ var rowTitles = map[string]string{
 	"migration": "migration time", "migration.rate": "data rate", "pause": "(migration time|\\w* ?pause)", "skew": "slot skew", "skew.after": "slot skew",
 	"lost-writes": "(lost writes|Errors)", "memory": "server memory", "cpu": "server CPU", "p99.9": "p99.9", "max": "max (latency|of the whole)", "hits": "hit ratio",
 	"busiest.cpu": "CPUs of busiest", "during.source.cpu": "CPUs of source", "during.destination.cpu": "CPUs of destination",
-	"memory.used": "used memory", "during.source.memory": "peak memory of source",
+	"memory.used": "used memory", "during.source.memory": "peak memory of source", "iteration.cpu": "CPU per iteration",
+	"during.memory": "peak memory of any node",
 }
 
 // cellsOfCSV returns the figures of csv-table. People see no count of redirects that did not occur.

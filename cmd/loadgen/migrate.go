@@ -16,7 +16,6 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
-	"slotbench/targets/products"
 )
 
 func newMigrate(p *program) *cobra.Command {
@@ -90,7 +89,7 @@ keys were lost, or a slot did not return.`,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringSliceVar(&systems, "target", []string{products.Reference}, "`systems` under test, as in loadgen run, separated by commas")
+	f.Var(newSystemList(&systems), "target", "`systems` under test, as in loadgen run, separated by commas")
 	f.StringSliceVar(&e.Strategies, "strategy", nil, "how slots move, separated by commas (default: every strategy of the system)")
 	f.StringSliceVar(&e.Sizes, "sizes", []string{"100", "1k", "10k", "100k"}, "numbers of `keys` in the slot, such as 100 or 10k")
 	f.StringSliceVar(&e.Bytes, "bytes", nil, "total `bytes` of the slot's values, such as 10mb or 1gb, in place of the default --sizes")

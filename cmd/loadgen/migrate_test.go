@@ -102,7 +102,7 @@ func TestMigrateSaysTheSameInEachFormat(t *testing.T) {
 	testkit.Long(t)
 	onOneCPU(t)
 	s := simulate(t, systems{sysA: {movesIn(40 * ms)}}.open, "migrate --sizes 30 --slots 10 --rate 1000 --format csv-summary", sysA).exits(exitOK)
-	const same = "migration_s=0.4 migration_median_of=3 moved_bytes=100 migration_bytes_per_s=250 bounds=pause_ms:at_most+source_peak_memory_bytes:at_least"
+	const same = "migration_s=0.4 migration_median_of=3 moved_bytes=100 migration_bytes_per_s=250 bounds=pause_ms:at_most+source_peak_memory_bytes:at_least+node_peak_memory_bytes:at_least"
 	s.checkCells(same)
 	var rows []map[string]any
 	if err := json.Unmarshal([]byte(s.reported("json")), &rows); err != nil {

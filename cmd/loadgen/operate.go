@@ -52,7 +52,7 @@ built-in server is measured under each of its control planes.`,
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringSliceVar(&e.Targets, "target", []string{products.Reference}, "`systems` to start, separated by commas: "+strings.Join(products.Targets(system.Gossips), ", "))
+	f.Var(newSystemList(&e.Targets), "target", "`systems` to start, separated by commas: "+strings.Join(products.Targets(system.Gossips), ", "))
 	cli.SetChoices(f, "target", products.Targets(system.Gossips)...)
 	f.StringSliceVar(&e.Controls, "control", slices.Clone(operate.ControlPlanes), "control `planes` of the built-in server, separated by commas")
 	cli.SetChoices(f, "control", operate.ControlPlanes...)

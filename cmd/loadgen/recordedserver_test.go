@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
 	"slotbench/results"
-	"slotbench/server/node/nodetest"
 )
 
 // recordedOn writes a recording of two nodes that both got the same commands.
@@ -64,7 +63,7 @@ func TestATargetLikeTheRecordedServer(t *testing.T) {
 		"the user's settings":  {[]string{"--server-arg", "hz=30", "--server-arg", "save 800 2"}, 2, "yes " + memory + " 30 800 2", false},
 		"an event on one node": {[]string{"--event", "at=0s save node=0"}, 2, "yes " + memory + " 20 900 1", false},
 		"fewer nodes":          {[]string{"--nodes", "1"}, 1, "yes 0 20 900 1", true},
-		"an existing server":   {[]string{"--target", "redis://" + nodetest.Start(t)}, 1, "no 0 10 ", true},
+		"an existing server":   {[]string{"--target", "redis://" + startBuiltIn(t)}, 1, "no 0 10 ", true},
 	} {
 		rec := replayed(t, 0, append(c.flags, dir)...)
 		if (rec.Target.Mode == "cluster") != (c.nodes > 1) {

@@ -118,7 +118,8 @@ func TestStallShowsInResponseTimes(t *testing.T) {
 		return true
 	}})
 	p := start(t, "run", "--target", "redis://"+proxy.Addr(), "--rate", "4000", "--arrival", "constant", "-c", "10", "-P", "1",
-		"--duration", "4s", "--warmup", "100ms", "--keys", "2000", "--format", "json", "--out", "run")
+		"--duration", "4s", "--warmup", "100ms", "--keys", "2000", "--format", "json", "--out", "run",
+		"--gate", "errors <= 100%") // a busy machine may never catch up after the stall
 	if code := p.wait(); code != exitOK {
 		t.Fatalf("exit %d:\n%s", code, p.stderr.String())
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/analyze/balance"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/connflags"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/experiment/rehearse"
@@ -34,6 +36,8 @@ this machine with keys of the same shape, and moves its slots under load as
 analyze balance does. A large keyspace is sampled by slot, but its biggest keys
 keep their size.
 
+The plan evens out the bytes, or what --by names, unless --plan gives the moves.
+
 "loadgen help metrics" has the metrics. For uniform keys of a chosen size, see
 loadgen migrate. More: loadgen help moving-slots`
 
@@ -46,6 +50,7 @@ type rehearseCommand struct {
 	replicas                              int
 	rtt                                   time.Duration
 	pin, maxMemory, nodeMemory, bandwidth string
+	planFile                              string
 	out, format                           string
 }
 
@@ -56,6 +61,8 @@ func newRehearse(p *program) *cobra.Command {
 		Short: "Predict what resharding your cluster will cost",
 		Long:  rehearseLong,
 		Example: `  loadgen rehearse redis://10.0.0.1:6379 --to 4
+  loadgen rehearse redis://10.0.0.1:6379 --to 4 --by ops
+  loadgen rehearse redis://10.0.0.1:6379 --plan plan.json
   loadgen rehearse dumps/ monitor.log --to 6 --rate 20k
   loadgen rehearse redis://10.0.0.1:6379 --to 2 --rtt 500us --bandwidth 1Gbit
   loadgen rehearse redis://10.0.0.1:6379 --to 4 --gate 'pause < 200ms'`,
@@ -76,11 +83,15 @@ func newRehearse(p *program) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.IntVar(&o.To, "to", 0, "number of primaries afterwards")
+	f.IntVar(&o.To, "to", 0, "number of primaries afterwards (default with --by: as many as now)")
 	f.IntVar(&o.From, "from", 0, "number of primaries now, with the slots divided evenly (default: as the running cluster or its backup has them)")
 	f.StringVar(&o.Topology, "topology", "", "`file` with the output of CLUSTER NODES, or the cluster's URL, if the source is files")
 	f.StringSliceVar(&o.Remove, "remove", nil, "`nodes` that leave, by number, address or id (default: those with the highest addresses)")
 	f.StringVar(&o.pin, "pin", "", "`slots` that must not move, such as 0-99,200")
+	f.StringSliceVar(&o.By, "by", nil, "what to balance: bytes, keys, ops or slots; several are separated by commas (default: bytes)")
+	cli.SetChoices(f, "by", plan.MeasureNames...)
+	f.DurationVar(&o.CountFor, "count-for", keyset.DefaultCountFor, "with --by ops, how long to count the requests of a running cluster, as analyze balance does")
+	f.StringVar(&o.planFile, "plan", "", "rehearse the moves in this `file` of analyze plan --emit plan, instead of choosing them")
 	f.StringVar(&o.Target, "target", "", "`system` to rehearse on: "+system.Those(rehearse.CanRehearse, "or")+" (default: the source's product if it is installed, else reference)")
 	cli.SetChoices(f, "target", products.Targets(rehearse.CanRehearse)...)
 	f.StringVar(&o.Binary, "binary", "", "`path` of the server to launch")
@@ -115,7 +126,7 @@ func (o *rehearseCommand) parse(f *pflag.FlagSet, args []string) error {
 		o.Replicas = &o.replicas
 	}
 	o.Network.RTTSeconds = o.rtt.Seconds()
-	faults := []error{checkFormat(o.format, output.WithTables(rehearse.Tables...)...), checkOut(o.out, rehearse.Reader)}
+	faults := []error{checkFormat(o.format, output.WithTables(rehearse.Tables...)...), checkOut(o.out, rehearse.Reader), o.readPlan(f)}
 	amount := func(name, text string, parse func(string) (float64, error)) float64 {
 		if !f.Changed(name) {
 			return 0
@@ -147,6 +158,20 @@ func (o *rehearseCommand) parse(f *pflag.FlagSet, args []string) error {
 	o.Access.Reach = attach.Reach
 	o.AccessWords = connflags.AccessWords(f, o.tls, o.maps)
 	return errors.Join(append(faults, err)...)
+}
+
+// readPlan reads the file of --plan, if that is given.
+func (o *rehearseCommand) readPlan(f *pflag.FlagSet) (err error) {
+	if o.planFile == "" {
+		return nil
+	}
+	for _, name := range []string{"to", "remove", "pin", "by", "count-for"} {
+		if f.Changed(name) {
+			return app.Usagef("--%s is for choosing the moves, but --plan gives them: leave one out", name)
+		}
+	}
+	o.Plan, err = balance.ReadPlanFile(o.planFile)
+	return err
 }
 
 // parseBandwidth returns the bytes a second of a speed in bytes or in bits, such as 1Gbit.

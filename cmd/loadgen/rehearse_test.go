@@ -2,9 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
+	"slotbench/results"
 	"slotbench/targets/redis"
 )
 
@@ -92,5 +95,47 @@ func TestRehearse(t *testing.T) {
 	found = rehearse.Report{}
 	if err := json.Unmarshal(interrupted.stdout.Bytes(), &found); err != nil || found.MovedKeys != moved {
 		t.Errorf("after Ctrl-C: %v: %s%s", err, interrupted.stdout.String(), interrupted.stderr.String())
+	}
+}
+
+// TestRehearseAPlanFile has a source whose slots are uneven, and whose first node has none.
+// The local servers must start with those slots, and end with those of the plan.
+func TestRehearseAPlanFile(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	var nodes, keys strings.Builder
+	for i, slots := range []string{"", "1000-1999", "0-999 2000-16383"} {
+		fmt.Fprintf(&nodes, "%040d 127.0.0.1:%d@1 master - 0 0 %d connected %s\n", i, i+1, i, slots)
+	}
+	keys.WriteString("key,bytes\n")
+	for i := range 5000 {
+		fmt.Fprintf(&keys, "user:%d,100\n", i)
+	}
+	plan := write("given.json", `{"schema":1,"slots":16384,"nodes":[{"addr":"127.0.0.1:1"},{"addr":"127.0.0.1:2"},{"addr":"127.0.0.1:3"}],`+
+		`"moves":[{"start":990,"end":999,"from":2,"to":1},{"start":1990,"end":1999,"from":1,"to":0}]}`)
+	out := filepath.Join(dir, "out")
+	args := []string{"rehearse", write("keys.csv", keys.String()), "--topology", write("nodes.txt", nodes.String()), "--plan", plan, "--out", out}
+	start(t, append(slices.Clone(args), "--to", "4")...).expectExit(exitUsage)
+	start(t, append(args, "--rate", "1000", "--duration", "5m")...).expectExit(exitOK)
+
+	text, err := os.ReadFile(filepath.Join(out, "keys", results.RunFile))
+	var record results.Record
+	if err = errors.Join(err, json.Unmarshal(text, &record)); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, n := range record.Nodes {
+		got = append(got, fmt.Sprintf("%d to %d", n.SlotsStart, n.Slots))
+	}
+	if want := []string{"15384 to 15374", "1000 to 1000", "0 to 10"}; !slices.Equal(got, want) {
+		t.Errorf("the local nodes went from %q slots, want %q", got, want)
 	}
 }

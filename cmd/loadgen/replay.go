@@ -67,6 +67,10 @@ are spread over it at random, or evenly with --arrival constant.`,
 			if o.several(cmd.Flags().Changed) && !o.options.Replay.Rereadable() {
 				return app.Usagef("several runs read the trace several times, which standard input or a pipe does not allow: use a file")
 			}
+			o.separateTarget()
+			if err := o.applyOwnFlags(cmd.Flags().Changed); err != nil {
+				return err
+			}
 			return o.run(cmd)
 		},
 	}

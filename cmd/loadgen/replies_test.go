@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/testkit"
 	"slotbench/results"
-	"slotbench/server/node/nodetest"
 )
 
 func outcomeCount(rec *results.Record, name string) (count int64) {
@@ -107,7 +106,7 @@ func TestEverySenderFollowsTheReplies(t *testing.T) {
 func TestIterationsInAWaitAreCutOff(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	addr := nodetest.Start(t)
+	addr := startBuiltIn(t)
 	conn := peer.Dial(t, addr)
 	p := start(t, "run", "redis://"+addr, "--format", "json", "--rate", "1000", "--duration", "1h", "--warmup", "0s", "--keep", "--key-prefix", "t:",
 		"-w", fileWithLines(t, "iteration: [INCR n, {wait: 1h}, DECR n]"))
@@ -136,7 +135,7 @@ func TestRatesWithConditionalSteps(t *testing.T) {
 	t.Parallel()
 	file := fileWithLines(t, `iteration: [{command: GET n, outcomes: {Cache Miss: null}}, {wait: 500ms},
 		{when: Cache Miss, command: EXISTS n}, {when: Cache Miss, command: EXISTS n}]`)
-	p := start(t, "run", "redis://"+nodetest.Start(t), "--format", "json", "--rate", "200", "--arrival", "constant", "--duration", "1s", "--warmup", "0s",
+	p := start(t, "run", "redis://"+startBuiltIn(t), "--format", "json", "--rate", "200", "--arrival", "constant", "--duration", "1s", "--warmup", "0s",
 		"--timeout", "30s", "-w", file, "--gate", "outcome.cache_miss > 1000/s")
 	p.wait()
 	rec := p.record()
@@ -151,13 +150,15 @@ func TestRatesWithConditionalSteps(t *testing.T) {
 
 func TestWhatStepFieldsDoNotGoWith(t *testing.T) {
 	for line, reason := range map[string]string{
-		"run -w lock --arrival poisson":                  "has no peak throughput",
-		"run -w lock --phase steady,for=1s,rate=50%":     "has no peak throughput",
-		"run -w lock --pipeline 4":                       "use --pipeline 1",
-		"run -w lock --driver go-redis":                  "only the default driver",
-		"run -w lock --gate outcome.tkn>1/s":             "has only outcome.busy, outcome.other and outcome.taken",
-		"run -w uniform --gate outcome.taken>1%":         "has no outcomes",
-		"capacity -w cache-aside --slo iteration.p99<1s": "sweep --vary rate=",
+		"run -w lock --arrival poisson":              "has no peak throughput",
+		"run -w lock --phase steady,for=1s,rate=50%": "has no peak throughput",
+		"run -w lock --pipeline 4":                   "use --pipeline 1",
+		"run -w shop-checkout --pipeline 4":          "use --pipeline 1",
+		"run -w uniform --rate 100it":                "leave out the unit it",
+		"run -w uniform -n 100it":                    "leave out the unit it",
+		"run -w lock --driver go-redis":              "only the default driver",
+		"run -w lock --gate outcome.tkn>1/s":         "has only outcome.busy, outcome.other and outcome.taken",
+		"run -w uniform --gate outcome.taken>1%":     "has no outcomes",
 	} {
 		p := start(t, strings.Fields(line)...)
 		p.expectExit(exitUsage)

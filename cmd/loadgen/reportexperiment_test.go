@@ -48,7 +48,7 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 			t.Errorf("report %s: exit %d, want %q in:\n%s%s", args, code, want, &stdout, &stderr)
 		}
 	}
-	for _, args := range []string{"c --format hgrm", "c o", "newer"} {
+	for _, args := range []string{"c --format hgrm", "c o --format json", "newer"} {
 		if code := execute(strings.Fields("report "+args), io.Discard, io.Discard); code != exitUsage {
 			t.Errorf("report %s: exit %d, want %d", args, code, exitUsage)
 		}
@@ -58,12 +58,11 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 	}
 	var rows, said strings.Builder
 	code := execute(strings.Fields("report o nights nights/1 --format csv-summary"), &rows, &said)
-	if code != exitOK || strings.Count(rows.String(), "\n") != 2 || !strings.Contains(said.String(), "o holds an experiment") {
+	if code != exitOK || strings.Count(rows.String(), "\n") != 2 || !strings.Contains(said.String(), "the output lacks o:") {
 		t.Errorf("exit %d; want the run's row, and a word on the experiment:\n%s%s", code, &rows, &said)
 	}
 	for args, want := range map[string]string{
-		"report o c":      "o holds an experiment",
-		"report nights o": "nights is a folder of runs",
+		"report o c --format csv":                  "collects only runs, and there are none",
 		"sweep --vary pipeline=1,2 --out nights/1": "would be replaced",
 	} {
 		var stderr strings.Builder

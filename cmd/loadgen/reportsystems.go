@@ -39,18 +39,15 @@ func reportSystems(p *program, paths []string, table string) error {
 	return output.Report{Document: func(output.View) *human.Document { return doc }}.Write(p.stdout, "csv-"+table, human.Style{})
 }
 
-// storedOutput returns the report of a run or a comparison. Anything else has an empty one, with a note.
+// storedOutput returns the report of a run or a comparison.
 func storedOutput(p *program, path string) (output.Report, error) {
-	switch {
-	case versus.Reader.Holds(path):
+	if versus.Reader.Holds(path) {
 		found, err := versus.Reader.Read(path)
 		if err != nil { // it was interrupted before any run was whole, or cannot be read
 			p.progress.Note(human.Clean(path + " is left out: " + err.Error()))
 			return output.Report{}, nil
 		}
 		return found.Output(), nil
-	case isLeftOut(p, path):
-		return output.Report{}, nil
 	}
 	runs, err := rundir.ReadRuns([]string{path}, nil)
 	if err != nil {

@@ -26,15 +26,15 @@ type targetForm func(cmd *cobra.Command, args []string) ([]string, error)
 var targetForms = map[string]targetForm{
 	"loadgen":  targetOrSystems,
 	"run":      targetOrSystems,
-	"gossip":   oneTarget,
-	"up":       oneTarget,
+	"gossip":   withOwnFlags(oneTarget, "binary"),
+	"up":       withOwnFlags(oneTarget, systemFlagNames()...),
 	"replay":   targetAmongFiles,
 	"migrate":  targetList,
-	"operate":  targetList,
+	"operate":  withOwnFlags(targetList, "nodes", "replicas", "control", "node-timeout", "upgrade-to"),
 	"versus":   targetsInOrder,
 	"sweep":    targetsInOrder,
 	"capacity": targetOrArguments,
-	"rehearse": sourceAndTarget,
+	"rehearse": withOwnFlags(sourceAndTarget, "binary", "server-arg", "replicas"),
 }
 
 // acceptTargets lets the commands take a system in all ways.
@@ -102,7 +102,7 @@ func takeTarget(cmd *cobra.Command, args []string, is func(string) bool) (rest [
 }
 
 func oneTarget(cmd *cobra.Command, args []string) ([]string, error) {
-	return takeTarget(cmd, args, isSystem)
+	return takeTarget(cmd, args, describesSystem)
 }
 
 // targetOrSystems leaves the arguments if they name several systems, or one with its own flags.
@@ -121,14 +121,17 @@ func isSystemWithFlags(arg string) bool {
 	return len(words) > 1 && isSystem(words[0]) && strings.HasPrefix(words[1], "-")
 }
 
+// describesSystem reports whether an argument is a system, with or without flags.
+func describesSystem(arg string) bool { return isSystem(arg) || isSystemWithFlags(arg) }
+
 // otherThanSystems returns the arguments that are no systems.
 func otherThanSystems(args []string) []string {
-	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return isSystem(arg) || isSystemWithFlags(arg) })
+	return slices.DeleteFunc(slices.Clone(args), describesSystem)
 }
 
 // targetAmongFiles is for a command that reads files. A file may be named like a system.
 func targetAmongFiles(cmd *cobra.Command, args []string) ([]string, error) {
-	return takeTarget(cmd, args, func(word string) bool { return isSystem(word) && !exists(word) })
+	return takeTarget(cmd, args, func(word string) bool { return describesSystem(word) && !exists(word) })
 }
 
 // sourceAndTarget is for rehearse, which reads an existing cluster, and loads a local one.
@@ -138,7 +141,10 @@ func sourceAndTarget(cmd *cobra.Command, args []string) ([]string, error) {
 		source := target.String()
 		return []string{source}, target.Set("")
 	}
-	return takeTarget(cmd, args, func(word string) bool { return isLocal(word) && !isAddress(word) && !exists(word) })
+	return takeTarget(cmd, args, func(word string) bool {
+		target := systemWords(word)[0]
+		return isLocal(target) && !isAddress(target) && !exists(word)
+	})
 }
 
 // targetList is for a command whose --target is a list.
@@ -168,7 +174,7 @@ func targetOrArguments(cmd *cobra.Command, args []string) ([]string, error) {
 	if flag.Changed && len(args) > 0 {
 		return nil, app.Usagef("--target and %q both name a system: name all systems as arguments", endpoint.Redacted(args[0]))
 	}
-	if systems := splitSystems(flag.Value.String()); len(systems) > 1 {
+	if systems := splitSystems(flag.Value.String()); len(systems) > 1 || isSystemWithFlags(systems[0]) {
 		return systems, nil
 	}
 	return args, nil

@@ -52,8 +52,9 @@ const plainClients = "wait_time_s=0 reconnect_every=0 fill_misses=false wait_rep
 // noIterationsDuring holds the cells that stay empty without an event, or without iterations.
 const noIterationsDuring = "iteration_p99_during_us= iteration_max_during_us= "
 
-// sourcePeak holds the memory of a node that has a third of 20,000 keys, each of 200 bytes.
-const sourcePeak = "source_peak_memory_bytes=1.3e6..1.37e6"
+// sourcePeak holds the memory of a node that has a third of 20,000 keys, each of 200 bytes. Of three
+// such nodes, the fullest has little more.
+const sourcePeak = "source_peak_memory_bytes=1.3e6..1.37e6 node_peak_memory_bytes=1.33e6..1.4e6"
 
 // truths is the table of planted truths. Each expected figure follows from its plants by arithmetic.
 var truths = []truth{
@@ -144,13 +145,19 @@ var truths = []truth{
 			want: "wait_time_s=0.152|0.452 iterations_per_s=250|100 " +
 				"iteration_p50_us=40200 iteration_p99_us=80400 iteration_failed_share=0 " + noIterationsDuring},
 	}},
-	{"iterations at a limit", systems{sysA: {limit(1000)}}, []reading{
+	{"iterations at a limit", systems{sysA: {limit(1000)}, sysB: {limit(500)}}, []reading{
+		{line: runLine + visits + "--rate 200it --arrival constant", // 2.4 requests of 1 ms
+			want: "cpu_per_iteration_us=2400", gates: "2.3ms < iteration.cpu < 2.5ms"},
+		{line: versusLine + visits + "--rate 100it --primary iteration.cpu",
+			want: "cpu_per_iteration_us=2400|4800 change_ratio=|2 outcome=|worse", gates: "+90% < iteration.cpu < +115%"},
+		{line: sweepLine + visits + "--arrival constant --vary rate=300it,150it",
+			want: "setting_value=150it|300it iterations_per_s=150|300 cpu_per_iteration_us=2400"},
 		{line: runLine + visits + "--wait-time 10ms",
 			want: "throughput_ops_per_s=1000 limited_by=server"},
 		{line: runLine + visits + "--rate 1500 -c 4 --arrival constant",
 			want: "throughput_ops_per_s=1000 verdict=SHORT-OFFERED"},
 		{line: searchLine + visits + "--slo iteration.p90<50ms",
-			want: "capacity_ops_per_s=880..1050 gate_outcome=held"},
+			want: "capacity_ops_per_s=880..1050 capacity_iterations_per_s=366..438 gate_outcome=held"},
 		{line: searchLine + visits + "--slo iteration.p50<1.5ms", // which a single request meets
 			want: "capacity_ops_per_s=0"},
 	}},
@@ -401,7 +408,7 @@ var truths = []truth{
 	}},
 	{"no pause", systems{}, []reading{
 		{line: runLine + "--rate 100 --migrate 100 --gate pause<50ms",
-			want: "max_us=100..1000 pause_ms=2 pause_resolution_ms=600 bounds=pause_ms:at_most+source_peak_memory_bytes:at_least"},
+			want: "max_us=100..1000 pause_ms=2 pause_resolution_ms=600 bounds=pause_ms:at_most+source_peak_memory_bytes:at_least+node_peak_memory_bytes:at_least"},
 		{line: runLine + "--rate 100 --migrate 100 --vs-flag '--pause-probes 50ms' --runs 5 --primary pause",
 			want: "change_ratio= outcome=|not+measured"},
 	}},

@@ -28,7 +28,7 @@ import (
 // compare systems.
 type versusOptions struct {
 	comparisonOptions
-	systems     []string // the arguments, if they name more than a --target
+	systems     []string // the arguments or --target, if they name more than a target without flags
 	versus      []string
 	versusFlags []string
 	runs        int
@@ -152,6 +152,7 @@ func (o *runCommand) runComparison(cmd *cobra.Command, e *versus.Experiment) err
 	if err := o.addGates(e); err != nil {
 		return err
 	}
+	versus.ShareDefaultSlots(versus.OptionsOf(e.Sides))
 	if o.dryRun {
 		return o.printOutline(cmd, e)
 	}
@@ -222,7 +223,7 @@ func (o *runCommand) parseSides() ([]*versus.Side, error) {
 		case len(words) == 0 || !strings.HasPrefix(words[0], "-"):
 			return nil, app.Usagef("--vs-flag %q: want flags, such as '--pipeline 16'", name)
 		case words[0] == "--target" && len(words) > 1:
-			described = append(described, words[1:])
+			described = append(described, slices.Concat(systemWords(words[1]), words[2:]))
 		default:
 			described = append(described, slices.Concat(described[0], words))
 		}

@@ -14,7 +14,7 @@ func (a *Assessment) WithLessWork(why notice.Notice) *Assessment {
 		switch {
 		case m.Unit == gate.PerSecond:
 			return atMost(m, value)
-		case m.Unit == gate.Micros || m.Unit == gate.CPUMicros:
+		case m.Unit == gate.Micros || m.Unit.IsCPUTime():
 			return atLeast(m, value)
 		}
 		return exactly(value)

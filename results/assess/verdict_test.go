@@ -290,6 +290,7 @@ var judgedLoads = map[string]judgeCase{
 	"fewer due than planned": {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent = 95_000, 95_000 }, results.ShortOffered, "95000 requests were scheduled"},
 	"unsent":                 {goodRecord, func(r *results.Record) { r.Pacing.Sent-- }, results.ShortOffered, "99999 of 100000 scheduled"},
 	"unsent at a signal":     {goodRecord, func(r *results.Record) { r.Pacing.Sent--; r.Partial = "interrupted" }, results.Valid, ""},
+	"a backlog at a signal":  {goodRecord, func(r *results.Record) { r.Pacing.Sent /= 2; r.Partial = "interrupted" }, results.ShortOffered, "50000 of 100000 scheduled"},
 	"cut off by a signal":    {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent, r.Partial = 50_000, 50_000, "interrupted" }, results.Valid, ""},
 	"ended by request count": {goodRecord, func(r *results.Record) { r.Pacing.Offered, r.Pacing.Sent, r.Config.Requests = 50_000, 50_000, 50_000 }, results.Valid, ""},
 	"did not keep up":        {goodRecord, func(r *results.Record) { r.Totals.OpsPerSec = 9000 }, results.ShortOffered, "did not keep up"},

@@ -9,6 +9,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/combine"
+	"slotbench/results/tables"
 )
 
 // OutcomesName is the name of the table of outcomes, and the ID of its section.
@@ -17,7 +18,7 @@ const OutcomesName = "outcomes"
 // Outcomes returns a row for each system, command and name of its replies. The counts are sums over
 // the system's runs. The only system of a report needs no name.
 func Outcomes(systems []System) human.Section {
-	t := human.NewTable("", "command", "outcome", "replies", "share", "rate").Texts(1, 2).Shortening(0, 1, 2)
+	t := human.NewTable("", "command", "outcome", "replies", "share", "rate", "before", "in migration").Texts(1, 2).Shortening(0, 1, 2)
 	var runs []*results.Record
 	for _, s := range systems {
 		runs = append(runs, s.Runs...)
@@ -26,9 +27,12 @@ func Outcomes(systems []System) human.Section {
 			system = human.Text("system", s.Name)
 		}
 		for _, o := range combine.Outcomes(s.Runs) {
-			t.Put(system, human.Text("command", o.Operation), human.Text("outcome", o.Name),
+			cells := []human.Cell{
+				system, human.Text("command", o.Operation), human.Text("outcome", o.Name),
 				human.Value("replies", o.Count, human.Count), human.OptionalValue("share", o.Share, human.Percent),
-				human.Value("replies_per_s", o.PerSec, human.Rate))
+				human.Value("replies_per_s", o.PerSec, human.Rate),
+			}
+			t.Put(append(cells, migrationCells(o, s.Runs)...)...)
 		}
 	}
 	if len(t.Rows) == 0 {
@@ -44,6 +48,20 @@ func Outcomes(systems []System) human.Section {
 		section.Role = human.Answer
 	}
 	return section
+}
+
+// migrationCells returns the shares of an outcome before the migrations of some runs with iterations, and in them.
+func migrationCells(o results.OutcomeCount, runs []*results.Record) []human.Cell {
+	during := slices.Concat(lists.Map(runs, assess.OutcomesInMigration)...)
+	if len(during) == 0 || runs[0].Totals.Iterations == nil {
+		return []human.Cell{human.Shown(""), human.Shown("")}
+	}
+	cell := func(period string, all []results.OutcomeCount) human.Cell {
+		ofCommand := lists.Where(all, func(other results.OutcomeCount) bool { return other.Operation == o.Operation })
+		replies := assess.ShareOf(assess.OutcomeMetric(o.Name), ofCommand)
+		return human.OptionalValue("share_"+period, tables.If(replies.Among > 0, replies.Share()), human.Percent).With("replies_"+period, replies.Count)
+	}
+	return []human.Cell{cell("before", slices.Concat(lists.Map(runs, assess.OutcomesBeforeMigration)...)), cell("during", during)}
 }
 
 // uncountedNote explains why a limiter may allow nothing: its quota was gone before the measurement.

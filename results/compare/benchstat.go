@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 	"unicode"
+
+	"slotbench/internal/text/gate"
 )
 
 // benchUnits maps our units to those of the Go benchmark format. benchstat
@@ -21,6 +23,8 @@ var benchUnits = map[Unit]struct {
 	Seconds:   {"ns/op", 1e9},
 	Millis:    {"ns/op", 1e6},
 	Bytes:     {"B", 1},
+
+	gate.IterationCPUMicros: {"cpu-ns/op", 1e3}, // the Go format calls each repetition of a benchmark an op
 }
 
 // Benchstat writes the runs in the Go benchmark format, with one line for each

@@ -74,6 +74,8 @@ func poolOf(m *Metric, runs []*results.Record) (combine.Pool, error) {
 			weights[i] = r.Totals.Seconds
 		case "cpu":
 			weights[i] = float64(r.Totals.Succeeded)
+		case "iteration.cpu":
+			weights[i] = float64(lists.ValueOr(r.Totals.Iterations, results.Iterations{}).All.Completed)
 		default:
 			weights[i] = 1
 		}

@@ -21,6 +21,10 @@ var exempt = map[string]string{
 	"SystemFlags":      "each has its own facet, whether one system got it or all",
 	"ValueBytes":       "it follows from Workload, and older records lack it",
 	"Percentiles":      "they only add rows to a report",
+	"IterationsPerSec": "RatePerSec holds the same rate, in whichever unit it was given",
+	"Iterations":       "Requests holds the same length, in whichever unit it was given",
+	"Topology":         "LayoutDigest tells the slots apart, whatever their file is called; only a balanced layout counts by its name",
+	"WorkloadKeys":     "the same keys are the same load, whoever chose them",
 	"CoresShared":      "it explains ServerCPUs and ClientCPUs",
 }
 

@@ -13,6 +13,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/overtime"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -137,7 +138,7 @@ func loadText(rec *results.Record) string {
 	if from != "" {
 		from = " (" + from + ")"
 	}
-	at := human.Ops(c.RatePerSec)
+	at := sent.Rate(&c)
 	if c.RatePerSec == 0 { // the run ended before its rate was known
 		at = "a rate that was not settled"
 	}

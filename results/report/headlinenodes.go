@@ -23,9 +23,8 @@ func (h *headline) nodeCPURow(metric string) row {
 	return h.publishedCost(metric)
 }
 
-// sourceMemoryRow returns the peak memory of the sources. A single run has a table by node instead.
-func (h *headline) sourceMemoryRow() row {
-	const metric = "during.source.memory"
+// peakMemoryRow returns a peak of memory while slots moved. A single run has a table by node instead.
+func (h *headline) peakMemoryRow(metric string) row {
 	switch {
 	case orZero(h.comparison).Primary == metric:
 		return h.figures(metric)

@@ -20,6 +20,7 @@ func (h *headline) iterationRows() []row {
 		h.figuresIf("iteration.failed", func(*column) bool { return ownRows && anyFailed }),
 		h.figuresIf("iteration.p50", func(*column) bool { return ownRows }),
 		h.figures("iteration.p99"),
+		h.figures("iteration.cpu"),
 	}
 }
 
@@ -28,18 +29,32 @@ func (c *column) iterationRemark(metric string) string {
 	rec := c.first()
 	switch it := rec.Totals.Iterations; {
 	case it == nil:
-	case metric == "iteration.rate" && it.All.CutOff > 0:
-		return human.Count(it.All.Completed) + " completed, " + human.Count(it.All.Failed) + " failed, " + human.Count(it.All.CutOff) + " cut off"
 	case metric == "iteration.rate":
-		return human.Count(it.All.Completed) + " completed, " + human.Count(it.All.Failed) + " failed"
+		return iterationCounts(&it.All, rec.Config.IterationsPerSec)
 	case metric == "iteration.p99" && migrates(rec):
 		return "of the whole run; p50 " + c.figure("iteration.p50").String()
 	case metric == "iteration.p99":
 		return "p50 " + c.figure("iteration.p50").String() + ", max " + c.figure("iteration.max").String()
+	case metric == "iteration.cpu" && it.All.Steps < rec.Totals.Requests && it.All.CutOff == 0:
+		return "of the servers, with the commands beside the iterations"
+	case metric == "iteration.cpu":
+		return "of the servers"
 	case metric == "during.iteration.p99" && len(rec.Events) == 1:
 		return "of " + human.Counted(orZero(orZero(rec.Events[0].During).Iterations).Count, "iteration")
 	}
 	return ""
+}
+
+// iterationCounts says how the iterations have ended. targetPerSec is 0 unless the rate was given in iterations.
+func iterationCounts(all *results.Iteration, targetPerSec float64) string {
+	text := human.Count(all.Completed) + " completed, " + human.Count(all.Failed) + " failed"
+	if all.CutOff > 0 {
+		text += ", " + human.Count(all.CutOff) + " cut off"
+	}
+	if targetPerSec > 0 {
+		return clauses("of a target rate of "+human.Number(targetPerSec)+"/s", text)
+	}
+	return text
 }
 
 // iterationsSection returns the iterations of each system by their names.

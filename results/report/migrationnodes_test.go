@@ -38,8 +38,10 @@ func TestMigrationByNode(t *testing.T) {
 		{1, "csv-migration-nodes", ",2,b:1,false,true,0,5,,1300,,40000000,90000000,", "NaN"},
 		{1, "csv-roles", ",3980000,", "46000000"},
 		{2, FormatMarkdown, "peak memory of source | ≥46.0 MB", "peak memory of source | ≥90"},
-		{2, "csv-table", "migration_2_after_ops_per_s,source_peak_memory_bytes", "90000000"},
-		{2, "csv-table", "source_peak_memory_bytes:at_least", "90000000"},
+		{2, FormatMarkdown, "peak memory of any node | ≥90.0 MB", "peak memory of any node | ≥46"},
+		{2, "csv-table", "migration_2_after_ops_per_s,source_peak_memory_bytes,node_peak_memory_bytes", "NaN"},
+		{2, "csv-table", ",46000000,90000000", "NaN"},
+		{2, "csv-table", "source_peak_memory_bytes:at_least", "NaN"},
 	} {
 		var out strings.Builder
 		if err := WriteRuns(&out, c.format, runs[:c.runs], []string{"a", "b"}[:c.runs], Options{}); err != nil {

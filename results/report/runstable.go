@@ -59,7 +59,7 @@ func runsOverview(records []*results.Record, paths []string, width int, room squ
 	}
 	doc.Sections = append(doc.Sections, h.hints(), human.Section{Gap: true, Table: folders.WithoutEmpty()})
 	if room == whole {
-		doc.Sections = append(doc.Sections, h.byCommand(human.Answer)...)
+		doc.Sections = append(doc.Sections, h.byCommand(human.Evidence)...)
 	}
 	if room < withoutCommands {
 		doc.Sections = append(doc.Sections, h.outcomesSection())

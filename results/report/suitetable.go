@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/tablefit"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
@@ -71,6 +72,28 @@ func (s *suite) table(metric string, notes *headline, view output.View) *human.T
 	return t
 }
 
+// soleRunTable returns a row for each test of the only system, with its mainMetrics, its errors and its gates.
+func (s *suite) soleRunTable(notes *headline, view output.View) *human.Table {
+	names := lists.Map(s.tests, func(t suiteTest) string { return human.Clean(t.Test) })
+	columns := [][]string{append([]string{s.systems[0].title}, names...)}
+	for _, metric := range s.mainMetrics() {
+		cells := tablefit.Align(lists.Map(s.tests, func(t suiteTest) tablefit.Cell { return t.figureCell(0, metric, notes) }))
+		columns = append(columns, append([]string{metricTitle(metric)}, cells...))
+	}
+	columns = append(columns, append([]string{"errors"}, lists.Map(s.tests, suiteTest.errorsCell)...))
+	if len(s.Gates) > 0 {
+		outcomes := lists.Map(s.tests, func(t suiteTest) string {
+			outcome, _ := gate.Cells(t.Gates)
+			return outcome.Text
+		})
+		columns = append(columns, append([]string{"gates"}, outcomes...))
+	}
+	grid := fittedTests(columns, view.Width)
+	t := human.NewTable(grid[0]...)
+	t.Rows = grid[1:]
+	return t
+}
+
 // withShortUnits shortens a rate or an interval. Markdown needs the room for its bars and escapes.
 func withShortUnits(cell string) string {
 	if strings.HasSuffix(cell, " %") {
@@ -114,6 +137,14 @@ func (t suiteTest) intervalCell(system int, metric string) string {
 
 func (t suiteTest) runsCell() string {
 	return strings.Join(slices.Compact(lists.Map(t.Sides, func(s compare.Summary) string { return fmt.Sprint(s.Runs) })), "+")
+}
+
+// errorsCell counts the errors of the first system.
+func (t suiteTest) errorsCell() string {
+	if t.columns[0] == nil {
+		return human.None
+	}
+	return human.Count(assess.Counts(t.columns[0].records).Errors)
 }
 
 func (t suiteTest) gatesCell(metric string) string {

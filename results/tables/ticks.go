@@ -8,7 +8,7 @@ import (
 // Ticks returns how the values of a unit are written on an axis.
 func Ticks(unit gate.Unit) func(float64) string {
 	switch unit {
-	case gate.Micros, gate.CPUMicros:
+	case gate.Micros, gate.CPUMicros, gate.IterationCPUMicros:
 		return plot.Micros
 	case gate.Millis:
 		return func(ms float64) string { return plot.Micros(ms * 1e3) }

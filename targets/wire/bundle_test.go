@@ -28,10 +28,12 @@ func (b *batches) NextBatch(into *request.Batch, n int) bool {
 	}
 	for range n {
 		b.one.Frame = into.Room()
-		b.Next(&b.one)
+		if !b.Next(&b.one) {
+			break
+		}
 		into.Add(&b.one)
 	}
-	return true
+	return len(into.Items) > 0
 }
 
 // erratic simulates a cluster that sends every kind of reply. Its connections
@@ -106,7 +108,9 @@ func play(t *testing.T, seed uint64, nodes int, batched bool) (ended []request.R
 		for i := range load.Streams {
 			load.Streams[i].Source = &batches{keySource: *load.Streams[i].Source.(*keySource)}
 		}
-		load.Requests = 500
+		if seed%4 < 2 { // otherwise the sources end the load, most of them within a batch
+			load.Requests = 500
+		}
 	}
 	s.begin(load)
 	for i := range int64(seed % 4) {

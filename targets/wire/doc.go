@@ -56,7 +56,9 @@ as nothing unusual happens, the requests of a batch for one node travel as a bun
 (bundle.go), which needs a fifth of the memory.
 
 A client may wait between its requests (waits.go). In both loops, a reply can make another
-request due: the next step of an iteration, or the write after a miss (iteration.go).
+request due: the next step of an iteration, or the write after a miss (iteration.go). A step
+may be a pipeline of several requests (pipeline.go), and a WATCH keeps its connection until
+its transaction (watch.go).
 
 In a replay, the recording says which client sends a request (recorded.go).
 
@@ -74,6 +76,7 @@ detour.go describes how waiting requests are used to ask them.
   - A written request is sent again only after a reply which says that it has not run.
     The outcome counts the redirects, and MaxHops limits them. If the connection is lost,
     the outcome is unknown, and the request is never sent again.
+  - A transaction after a WATCH is written only to the connection of that WATCH, and only once.
   - In a connection's ring, head <= sent <= tail. The requests from head to sent are
     written, and their replies arrive in that order.
   - A connection holds either one bundle or separate flights. A bundle ends with the same

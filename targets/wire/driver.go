@@ -258,7 +258,8 @@ func divide(load request.Load, workers int) ([]phase, []split) {
 			closed: load.Streams[0].Schedule == nil, conns: clientsOf(i, workers, load.Connections), pipeline: max(1, load.Pipeline),
 			streams: hands[i], nanos: load.Nanos, earlyEnd: load.End, drain: max(0, drain), sink: load.Sink, refill: load.Refill,
 			churn: churnOf(load, i, workers), capped: load.Capped && !load.Closed(), pooled: pool,
-			failsAtLogin: load.FailsAtLogin,
+			failsAtLogin:     load.FailsAtLogin,
+			countsIterations: load.CountsIterations && load.Requests > 0,
 		}
 		if load.Recorded {
 			phases[i] = recordedPhase(phases[i], load.Streams[i])

@@ -3,6 +3,7 @@ package wire
 import (
 	"math"
 
+	"slotbench/internal/base/prefetch"
 	"slotbench/internal/load/request"
 )
 
@@ -182,6 +183,10 @@ func (c *core) sendBacklogs(now int64) {
 		cl.ready = false
 		for f := cl.backlog.head; f != nil && c.maySend(f); f = cl.backlog.head {
 			cl.backlog.pop()
+			if next := cl.backlog.head; next != nil {
+				prefetch.Value(next)
+			}
+			prefetch.Slice(f.Frame, prefetchedFrameBytes)
 			if r.links[f.client].out >= maxBlocked {
 				r.unserved++
 				c.pool.put(f)
@@ -219,6 +224,25 @@ func (r *recordedLoad) depart(f *flight, now int64) {
 	l.out++
 	r.blocked++
 	r.blockedAt = now
+}
+
+// The requests of a recorded client lie scattered among those of all others, and have left the
+// cache when they are needed. Loading them together is faster than waiting for each in turn.
+const (
+	prefetchedFlights    = 16
+	prefetchedFrameBytes = 64 // enough for a command's name and most keys
+)
+
+// prefetchAwaited loads what the next replies on a connection will need. The loop calls it
+// before it reads the socket, so that the system call hides the wait.
+func prefetchAwaited(k *conn) {
+	end := k.head + min(k.sent-k.head, prefetchedFlights)
+	for i := k.head; i != end; i++ {
+		prefetch.Value(k.at(i))
+	}
+	for i := k.head; i != end; i++ {
+		prefetch.Slice(k.at(i).Frame, prefetchedFrameBytes)
+	}
 }
 
 // finishRecorded is finish for a recorded load.

@@ -111,7 +111,7 @@ func generateKeys(f *Fitted, w *workloads.Workload, shape Shape) *generated {
 	}
 	names := map[string]int{}
 	for i := range f.Spec.Families {
-		names[FamilyName(i)] = i
+		names[keyPrefix(i)] = i
 	}
 	var key []byte
 	for i := range w.Keys() {
@@ -161,7 +161,7 @@ func generateKeys(f *Fitted, w *workloads.Workload, shape Shape) *generated {
 
 // familyOf returns the number of the family to which a fitted key belongs.
 func familyOf(names map[string]int, key []byte) int {
-	i, known := names[string(key[:len("fa")])]
+	i, known := names[string(key[:keyPrefixBytes])]
 	if !known {
 		panic("analyze: a fitted key without a family")
 	}

@@ -82,7 +82,7 @@ func (f *Fitted) addExcerpt(e Excerpt, classes []*template.Class, kind workloads
 		bySlot[s] = uint32(math.Round(keys*sum/total)) - given
 		given += bySlot[s]
 	}
-	name := FamilyName(len(f.Spec.Families))
+	name := keyPrefix(len(f.Spec.Families))
 	in := workloads.Family{Name: name, Key: name + ":%[member]d-%[slot]s", Type: kind, Share: &keys, Slots: plainSlots(bySlot)}
 	if e.Compression > 1 {
 		const highest = 100

@@ -178,17 +178,13 @@ func spaceName(i int) string {
 
 func digits(n float64) float64 { return math.Floor(math.Log10(max(n, 1))) + 1 }
 
-// FamilyName returns the name of the i-th family, from 0. The keys of the
-// family begin with the name. It consists of letters, so that an analysis of
-// the keys finds a separate template for each family.
-func FamilyName(i int) string { return string([]byte{'f' + byte(i/26), 'a' + byte(i%26)}) }
-
 // addFamily completes a family with the keys of some classes and adds it to the
-// workload. It puts the family's name before in.Key.
+// workload. It puts the family's prefix before in.Key.
 func (m *familyMaker) addFamily(in workloads.Family, classes []*template.Class) {
 	keys := float64(keysOf(classes))
-	in.Name = FamilyName(len(m.f.Spec.Families))
-	in.Key, in.Type = in.Name+in.Key, typeOf(m.t, classes[0].Kind)
+	in.Name = m.f.nextName(m.s, m.f.Groups[m.group]...)
+	in.Key = keyPrefix(len(m.f.Spec.Families)) + in.Key
+	in.Type = typeOf(m.t, classes[0].Kind)
 	in.Share = new(max(1, math.Round(keys)))
 	weight := *in.Share
 	if m.ops > 0 {
@@ -228,7 +224,7 @@ func rounded(x float64) float64 {
 // padKeys adds padding, so that the keys have the mean lengths of their classes.
 func padKeys(in *workloads.Family, keys float64, classes []*template.Class) {
 	const rareShare = 0.005 // of the keys; a rarer length is left out
-	own := float64(len(in.Name)+len(":")) + digits(keys)
+	own := float64(keyPrefixBytes+len(":")) + digits(keys)
 	perSlot := keys / float64(slot.DefaultCount)
 	switch {
 	case in.Slots != "" && strings.Contains(in.Key, "{"):

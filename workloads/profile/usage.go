@@ -147,10 +147,11 @@ func (f *Fitted) addLoggedFamily(u *usage, s Shape, scale float64) {
 			}
 		}
 	}
-	name := FamilyName(u.family)
-	in := workloads.Family{Name: name, Key: name + ":%d", Type: u.pattern.kind, Share: new(float64(len(seen)))}
+	name := f.nextName(s, u.pattern.template)
+	prefix := keyPrefix(u.family)
+	in := workloads.Family{Name: name, Key: prefix + ":%d", Type: u.pattern.kind, Share: new(float64(len(seen)))}
 	if s.BySlot && len(seen) <= fewPlacedKeys {
-		in.Key = name + ":%[member]d-%[slot]s"
+		in.Key = prefix + ":%[member]d-%[slot]s"
 		in.Slots = plainSlots(bySlot)
 	}
 	padKeys(&in, *in.Share, []*template.Class{{Keys: uint64(len(seen)), KeyBytes: uint64(keyBytes)}})
@@ -165,7 +166,7 @@ func (f *Fitted) addLoggedFamily(u *usage, s Shape, scale float64) {
 	}
 	f.Spec.Keys += int64(math.Ceil(*in.Share * scale))
 	f.Spec.Families = append(f.Spec.Families, in)
-	f.note("the families from %s on are made from the log alone, and are not compared with the keyspace", FamilyName(len(f.Of)))
+	f.note("the families from %s on are made from the log alone, and are not compared with the keyspace", f.Spec.Families[len(f.Of)].Name)
 }
 
 // writtenShape returns the mean shape that the writes give to a number of keys.

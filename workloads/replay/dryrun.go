@@ -8,7 +8,7 @@ import (
 	"slotbench/internal/load/request"
 )
 
-// EachWritten reads the trace's files, and calls visit with each key that a replay
+// EachWritten calls visit with each key that a replay of the trace's files
 // would change, until visit returns false. A key may come more than once, and is
 // valid only during the call. EachWritten fails for a trace that can be read only
 // once.

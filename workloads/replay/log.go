@@ -55,6 +55,10 @@ func (p *pipeline) calls(i int) []line {
 	return p.lines[i+1 : end]
 }
 
+// endsEmpty reports whether the EXEC in a line ends a transaction without commands. That is how a
+// log shows one that WATCH has aborted.
+func (p *pipeline) endsEmpty(i int) bool { return i == 0 || p.lines[i-1].role == roleMulti }
+
 // monitorLog reads one MONITOR log, pipeline by pipeline.
 type monitorLog struct {
 	*input

@@ -159,7 +159,7 @@ func (p *player) playLine(i int) {
 	switch l.role {
 	case roleMulti:
 	case roleExec:
-		if p.made.commands == 0 && (i == 0 || p.from.lines[i-1].role == roleMulti) { // it was aborted, and must still end a WATCH
+		if p.made.commands == 0 && p.from.endsEmpty(i) { // it was aborted, and must still end a WATCH
 			p.start(l)
 			p.finish(nil)
 		}

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/scriptsource"
 	"slotbench/internal/redis/slot"
 )
 
@@ -78,7 +79,7 @@ func transcript(t *testing.T, trace *Trace, cluster bool) string {
 const counting = "redis.call('incr',KEYS[1])"
 
 var (
-	countingID = sum([]byte(counting))
+	countingID = scriptsource.SHA1([]byte(counting))
 	loaded     = map[string]bool{countingID: true, "ab": true}
 )
 
@@ -194,5 +195,18 @@ func TestAMissingLogIsFound(t *testing.T) {
 		if (s.Unlogged > 0) != c.missing {
 			t.Errorf("%+v: %d slots have no log", c, s.Unlogged)
 		}
+	}
+}
+
+func TestASurveyCountsTheRequestsOfEachSlot(t *testing.T) {
+	log := `1700000000.000001 [0 a:1] "GET" "foo"
+1700000000.000002 [0 a:1] "MGET" "{foo}1" "bar" "{foo}2"
+1700000000.000003 [0 a:1] "RENAME" "foo" "bar"
+1700000000.000004 [0 a:1] "PING"
+`
+	requests := surveyed(t, Options{}, []byte(log)).Options().Survey.SlotRequests
+	const foo, bar = 12182, 5061
+	if requests[foo] != 2 || requests[bar] != 1 || lists.Sum(requests) != 3 {
+		t.Errorf("foo has %d and bar %d of %d requests; want 2 and 1 of 3", requests[foo], requests[bar], lists.Sum(requests))
 	}
 }

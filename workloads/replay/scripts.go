@@ -2,14 +2,13 @@ package replay
 
 import (
 	"bytes"
-	"crypto/sha1"
-	"encoding/hex"
 	"slices"
 	"strings"
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/scriptkeys"
+	"slotbench/internal/redis/scriptsource"
 	"slotbench/internal/redis/slot"
 )
 
@@ -35,14 +34,9 @@ type Script struct {
 // scripts holds scripts by their IDs.
 type scripts map[string]*Script
 
-func sum(text []byte) string {
-	sum := sha1.Sum(text)
-	return hex.EncodeToString(sum[:])
-}
-
 // AddScript adds the text of a script, or the source of a function library.
 func (o *Options) AddScript(text string) {
-	if first, _, _ := strings.Cut(text, "\n"); strings.HasPrefix(first, "#!") && strings.Contains(first, "name=") {
+	if scriptsource.IsLibrary(text) {
 		o.Libraries = append(o.Libraries, text)
 	} else {
 		o.Scripts = append(o.Scripts, text)
@@ -58,10 +52,9 @@ func newScripts(o *Options) scripts {
 			all[id].logged = false
 		}
 	}
-	for _, text := range o.Scripts {
-		// Whoever passes a file to a client may have dropped the end of its last line.
-		for _, text := range []string{text, strings.TrimRight(text, "\r\n")} {
-			all.get(sum([]byte(text))).Text = text
+	for _, file := range o.Scripts {
+		for id, text := range scriptsource.Scripts(file) {
+			all.get(id).Text = text
 		}
 	}
 	return all
@@ -80,7 +73,7 @@ func (all scripts) get(id string) *Script {
 
 // withText returns the script whose text a line has.
 func (all scripts) withText(text []byte) *Script {
-	s := all.get(sum(text))
+	s := all.get(scriptsource.SHA1(text))
 	if s.Text == "" {
 		s.Text = string(text)
 	}

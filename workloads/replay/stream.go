@@ -39,11 +39,19 @@ func (b *batch) add(r *renderer, rec record) {
 	b.records = append(b.records, rec)
 }
 
-func (t *Trace) takeBatch() *batch {
+// batchSize is how much a batch holds.
+type batchSize struct{ records, bytes int }
+
+// takeBatch returns an empty batch. Growing step by step would take several times its memory, so
+// a new one gets the expected size at once, and an eighth more for chance.
+func (t *Trace) takeBatch(expected batchSize) *batch {
 	if b, ok := t.free.Get().(*batch); ok {
 		return b
 	}
-	return new(batch)
+	return &batch{
+		records: make([]record, 0, expected.records+expected.records/8),
+		bytes:   make([]byte, 0, expected.bytes+expected.bytes/8),
+	}
 }
 
 // release makes a batch available again after all its requests were sent.

@@ -12,8 +12,9 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// A connection carries one pipeline in each round trip. So a run with a given rate raises its
-// connections to a distant target, within the limits that the statement sets for a search.
+// A connection carries one pipeline in each round trip, and none while an iteration waits after a WATCH.
+// So a run with a given rate raises its connections for a distant target and for such waits, within the
+// limits that the statement sets for a search.
 
 const (
 	// rateHeadroom leaves half of the connections idle, for random arrivals and redirects.
@@ -34,15 +35,18 @@ func (e *engine) connectionsForRate(target targetstate.Target, phases []prefligh
 	if e.RateConnections > 0 {
 		return e.RateConnections
 	}
-	var needed float64
+	var perSec float64
 	for _, phase := range phases {
-		needed = max(needed, rateHeadroom*phase.PerSec*target.RoundTrip.Seconds()/float64(e.Pipeline))
+		perSec = max(perSec, rateHeadroom*phase.PerSec)
 	}
+	grouping := e.workload.Grouping()
+	needed := perSec / grouping.PerStep * target.RoundTrip.Seconds() / float64(e.Pipeline)
+	held := perSec * grouping.HeldSeconds // one node may have all watched keys
 	connections := e.shape.connections
 	if needed > float64(connections) {
-		needed *= e.busiestShare(target)
+		needed *= min(1, grouping.PerStep*e.busiestShare(target)) // a pipeline step takes a connection to each of its nodes
 	}
-	for float64(connections) < min(needed, clients.MaxConnections) {
+	for float64(connections) < min(needed+held, clients.MaxConnections) {
 		connections *= 2
 	}
 	return connections

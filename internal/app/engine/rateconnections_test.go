@@ -3,15 +3,19 @@ package engine
 import (
 	"cmp"
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"slotbench/internal/app/engine/fake"
+	"slotbench/internal/app/engine/preflight"
+	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
+	"slotbench/workloads"
 )
 
 // distantCluster answers commands after a round trip.
@@ -82,5 +86,25 @@ func TestAGivenRateGetsItsConnections(t *testing.T) {
 				t.Errorf("%s: %d connections, want %d; comparisons see %d", name, got.Connections, c.want, compared)
 			}
 		})
+	}
+}
+
+// Of 10 pages in flight, nearly each has a key on each of the nodes.
+func TestAPipelineStepTakesAConnectionToEachOfItsNodes(t *testing.T) {
+	spec, err := workloads.Parse("page.yaml", []byte(`{name: page, keys: 2000, commands: {send: [{iteration: [{pipeline: [`+
+		strings.Repeat(`"GET {key}", `, 7)+`"GET {key}"]}]}]}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := &engine{Plan: Plan{Config: DefaultConfig(1)}}
+	e.Rate = 800
+	e.FitsConnections = true
+	e.shape.connections = 4
+	if e.workload, err = spec.Compile(workloads.Options{Seed: 1, Streams: OpenStreams}); err != nil {
+		t.Fatal(err)
+	}
+	target := targetstate.Target{Topology: slot.Even(slot.DefaultCount, make([]slot.Node, 3)), RoundTrip: 100 * time.Millisecond}
+	if got := e.connectionsForRate(target, []preflight.Phase{{PerSec: e.Rate}}); got != 32 {
+		t.Errorf("%d connections, want 32", got)
 	}
 }

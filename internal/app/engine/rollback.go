@@ -6,9 +6,12 @@ import (
 	"slotbench/internal/app/engine/distributed"
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/app/engine/removal"
+	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/walk"
 	"slotbench/internal/text/shell"
+	"slotbench/targets"
 	"slotbench/targets/admin"
 )
 
@@ -56,10 +59,40 @@ func (e *engine) rollBack(ctx context.Context) {
 	e.watch.Enter(progress.Restoring, 0, 0, nil)
 	e.changes.AwaitOnePrimary(ctx)
 	e.changes.ExpectSuccessor(e.timeline.Successor())
-	e.changes.RemoveKeys(ctx, e.traffic.removeKeys)
+	e.changes.RemoveKeys(ctx, func(ctx context.Context) error {
+		err := e.traffic.removeKeys(ctx)
+		if err == nil {
+			e.countOthersKeys(ctx)
+		}
+		return err
+	})
 	e.changes.RollBack(ctx)
 	for _, keys := range e.timeline.LeftProbeKeys() {
 		e.changes.RemoveProbeKeys(ctx, keys)
+	}
+}
+
+// countOthersKeys records what the migrations of a run did to the keys of others. The run's own
+// keys can outnumber them, so only the time between their removal and the slots' return tells.
+func (e *engine) countOthersKeys(ctx context.Context) {
+	before := e.othersKeys()
+	if before == nil || !e.target.Shared() || len(e.rec.Migrations) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
+	defer cancel()
+	after, _ := e.Cluster.Stats(ctx) // a node that does not answer gets no count
+	keysOf := func(stats []targets.NodeStats, addr string) *int64 {
+		node := lists.Find(stats, func(n *targets.NodeStats) bool { return n.Addr == addr })
+		if node == nil || node.Keys < 0 {
+			return nil
+		}
+		return new(node.Keys)
+	}
+	for i := range e.rec.Nodes {
+		node := &e.rec.Nodes[i]
+		node.OthersKeysStart = keysOf(before, node.Addr)
+		node.OthersKeys = keysOf(after, node.Addr)
 	}
 }
 

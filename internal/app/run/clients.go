@@ -27,8 +27,8 @@ func (s *Setup) setClients() error {
 	usual := s.isPreset() && suggested == runconfig.DefaultConnections
 	p.GivenConnections = s.Connections != 0 || (suggested != 0 && !usual)
 	p.ChoosesConnections = !p.GivenConnections && !p.SelfTimed && s.Client.Driver == engine.DriverWire // a library's pool is part of what is measured
-	// Agents have round trips of their own.
-	p.FitsConnections = p.ChoosesConnections && !s.Agents.Shared()
+	// Agents have round trips of their own, but the same waits after a WATCH.
+	p.FitsConnections = p.ChoosesConnections && (!s.Agents.Shared() || s.Spec.Branching().Watches)
 	return nil
 }
 

@@ -25,6 +25,16 @@ func TestLabelsAreKeysWithValues(t *testing.T) {
 	}
 }
 
+func TestTheKeyOfALabelHasUpTo64Letters(t *testing.T) {
+	for _, letter := range []string{"a", "ß"} {
+		for length, valid := range map[int]bool{1: true, 64: true, 65: false} {
+			if _, err := parseLabels([]string{strings.Repeat(letter, length) + "=1"}); (err == nil) != valid {
+				t.Errorf("%d times %s: got %v, want valid: %t", length, letter, err, valid)
+			}
+		}
+	}
+}
+
 func FuzzLabel(f *testing.F) {
 	f.Add("commit=a=b")
 	f.Fuzz(func(t *testing.T, text string) {

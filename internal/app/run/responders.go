@@ -52,6 +52,8 @@ func (s *Setup) libraryCost(ctx context.Context, rate float64) (cost *results.Li
 	p.Duration = engine.DefaultDuration
 	p.Phases = nil
 	p.Requests = 0
+	p.Iterations = 0
+	p.IterationRate = 0
 
 	// The session changes nothing, and tells nobody.
 	p.Events = nil

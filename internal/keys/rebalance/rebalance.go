@@ -19,6 +19,10 @@ import (
 	"slotbench/internal/redis/slot"
 )
 
+// BalancerTolerance is how far analyze balance and a balanced local cluster let a node exceed its fair
+// share. A smaller tolerance would move slots needlessly, since sizes change and samples are not exact.
+const BalancerTolerance = 0.02
+
 // Problem describes a cluster that is to be balanced.
 type Problem struct {
 	// Before holds the current owner of each slot. Every slot must have one. New

@@ -27,8 +27,12 @@ const (
 	Count     Unit = "count"
 	Ratio     Unit = "ratio"
 
-	BytesPerSecond Unit = "B/s"
+	BytesPerSecond     Unit = "B/s"
+	IterationCPUMicros Unit = "CPU µs/iteration"
 )
+
+// IsCPUTime reports whether the unit is the CPU time for some amount of work.
+func (u Unit) IsCPUTime() bool { return u == CPUMicros || u == IterationCPUMicros }
 
 // units says how the values of each unit are written and read.
 var units = map[Unit]struct {
@@ -49,7 +53,8 @@ var units = map[Unit]struct {
 	Count:     {example: "1 or 10k", format: countText, suffixes: multiples},
 	Ratio:     {example: "1.2", format: human.Ratio, suffixes: map[string]float64{"": 1, "x": 1, "×": 1}},
 
-	BytesPerSecond: {example: "50MB/s", format: dataRateText, optional: []string{"/s"}},
+	BytesPerSecond:     {example: "50MB/s", format: dataRateText, optional: []string{"/s"}},
+	IterationCPUMicros: {example: "200us", format: human.Micros, tick: time.Microsecond, optional: []string{"/it"}},
 }
 
 var multiples = map[string]float64{"": 1, "k": 1e3, "M": 1e6}
@@ -101,7 +106,9 @@ func convert(n float64, suffix string, unit Unit) (value float64, known bool) {
 	return n * factor, known
 }
 
-var unitNames = map[Unit]string{PerSecond: "ops_per_s", Micros: "us", CPUMicros: "us", Bytes: "bytes", BytesPerSecond: "bytes_per_s"}
+var unitNames = map[Unit]string{
+	PerSecond: "ops_per_s", Micros: "us", CPUMicros: "us", IterationCPUMicros: "us", Bytes: "bytes", BytesPerSecond: "bytes_per_s",
+}
 
 // UnitName returns a unit as the names of columns spell it.
 func UnitName(unit Unit) string { return cmp.Or(unitNames[unit], string(unit)) }

@@ -69,6 +69,8 @@ type Host interface {
 	// Read reads the sizes of the slots, measuring one key in sample. A summary
 	// together with an error means that the cluster was read only in part.
 	Read(ctx context.Context, sample int, useSlotStats bool) (*keyset.Summary, error)
+	// ReadSizes is like Read, but leaves out the requests, and adds nothing to the report.
+	ReadSizes(ctx context.Context, sample int, useSlotStats bool) (*keyset.Summary, error)
 	// Record records or counts requests as Read does, and reads no keys.
 	Record(ctx context.Context) (*keyset.Summary, error)
 	// Watch shows the progress of a step until end is called.
@@ -263,9 +265,8 @@ func (o *round) readOwners(ctx context.Context) error {
 
 // The defaults of the balancer's plans and limits.
 const (
-	// DefaultTolerance is how far a node may exceed its fair share. A smaller
-	// tolerance would move slots needlessly, since sizes change and samples are not exact.
-	DefaultTolerance = 0.02
+	// DefaultTolerance is how far a node may exceed its fair share.
+	DefaultTolerance = rebalance.BalancerTolerance
 	// DefaultShare is the fraction of each node's time that key-by-key moves may take.
 	DefaultShare    = 0.5
 	DefaultLagBytes = 64_000_000

@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/keys/rebalance"
 )
 
 var (
@@ -15,12 +16,12 @@ var (
 	slotStays            = notice.Define("slot_stays", notice.Warning, "skew")
 )
 
-// planNotices returns the doubts of the plan file, if there is one.
-func (o *Options) planNotices() notice.List {
-	if o.Plan == nil {
+// PlanNotices returns the doubts of a plan file, which may be nil.
+func PlanNotices(file *rebalance.Plan) notice.List {
+	if file == nil {
 		return nil
 	}
-	return lists.Map(o.Plan.Doubts, func(text string) notice.Notice {
+	return lists.Map(file.Doubts, func(text string) notice.Notice {
 		return doubtfulPlan.New("The plan was made from doubtful inputs: " + text)
 	})
 }
@@ -43,7 +44,7 @@ func LeavesUneven(r *plan.Report) bool {
 // stop them, since it may be unfounded; nor does an uneven result alone, since weights or
 // requests may call for it. Together they do, unless the cluster gets more even.
 func (o *Options) refusal(r *plan.Report) string {
-	if len(o.planNotices()) == 0 || o.AcceptDoubts || r.Plan.SlotsMoved == 0 || !LeavesUneven(r) {
+	if len(PlanNotices(o.Plan)) == 0 || o.AcceptDoubts || r.Plan.SlotsMoved == 0 || !LeavesUneven(r) {
 		return ""
 	}
 	return fmt.Sprintf("Nothing moves, because the plan has doubts, and would leave a slot skew of %s. "+

@@ -29,7 +29,7 @@ const sampledSlotEvery = 64
 // errReadAll means that all keys have to be read, or are so few that they may as well be.
 var errReadAll = errors.New("the nodes' own statistics cannot stand for the keys that stay")
 
-// TimeReading measures how long --apply reads the cluster before and after the moves of
+// TimeReading returns how long --apply reads the cluster before and after the moves of
 // o.Plan. It fails where --apply would read all keys.
 func (o *Options) TimeReading(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
@@ -39,13 +39,16 @@ func (o *Options) TimeReading(ctx context.Context) (time.Duration, error) {
 	}
 	defer n.Close()
 	if admin.IsPushed(ctx, n) {
+		const readings = 2 // timing one spares the cluster
 		_, err := dflycluster.Over(n).SlotStats(ctx)
-		return time.Since(began), err
+		return readings * time.Since(began), err
 	}
 	if _, _, err := o.weighMoves(ctx); err != nil {
 		return 0, err
 	}
-	_, _ = n.Strays(ctx) // only its time counts
+	// Of what follows the moves, only the time counts.
+	_, _ = o.weighNodes(ctx)
+	_, _ = n.Strays(ctx)
 	return time.Since(began), nil
 }
 
@@ -55,6 +58,17 @@ func (o *Options) weighMoves(ctx context.Context) (_ *keyset.Summary, measuredBy
 	if o.Plan == nil || len(o.Plan.Doubts) > 0 || o.Replication || o.SampleGiven { // doubts are tested against all keys
 		return nil, "", errReadAll
 	}
+	return o.weigh(ctx, o.Plan)
+}
+
+// weighNodes reads only the totals of the nodes.
+func (o *Options) weighNodes(ctx context.Context) (*keyset.Summary, error) {
+	summary, _, err := o.weigh(ctx, &rebalance.Plan{})
+	return summary, err
+}
+
+// weigh reads the totals of the nodes, and the sizes of the slots that a plan moves.
+func (o *Options) weigh(ctx context.Context, plan *rebalance.Plan) (_ *keyset.Summary, measuredBy string, err error) {
 	n, err := o.connect(ctx, false)
 	if err != nil {
 		return nil, "", err
@@ -76,7 +90,7 @@ func (o *Options) weighMoves(ctx context.Context) (_ *keyset.Summary, measuredBy
 	if err != nil || !areTelling(t, servers) {
 		return nil, "", errors.Join(errReadAll, err)
 	}
-	w := newWeighing(o.Plan)
+	w := newWeighing(plan)
 	measuredBy = measuredBySlotStats
 	if stats, err := n.SlotStats(ctx); err != nil || !w.take(slices.Concat(stats...)) {
 		measuredBy = measuredByMoves

@@ -22,8 +22,8 @@ var (
 // fullest node by bytes without a warning.
 const notableWorsening = 1.1
 
-// ownNotices returns what qualifies the plan itself.
-func (r *Report) ownNotices() (found notice.List) {
+// OwnNotices returns what qualifies the plan itself.
+func (r *Report) OwnNotices() (found notice.List) {
 	before := r.Before.Imbalance[Bytes.String()]
 	after := r.Plan.Imbalance[Bytes.String()]
 	if before > 0 && after > notableWorsening*before && !slices.Contains(r.BalancedBy, Bytes.String()) {

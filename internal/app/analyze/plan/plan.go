@@ -4,6 +4,7 @@ package plan
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -144,6 +145,33 @@ func renumber(t *slot.Topology, earlier []slot.Node) *slot.Topology {
 		}
 	}
 	return again
+}
+
+// SetMeasures takes the values of --by. The error lists every invalid one.
+func (o *Options) SetMeasures(names []string) error {
+	var faults []error
+	for _, name := range names {
+		m := slices.Index(MeasureNames, name)
+		switch {
+		case name == "count" && len(names) == 1:
+			o.ByCount = true
+		case name == "count":
+			faults = append(faults, errors.New("--by count is the rule of --cluster rebalance and cannot be combined; "+
+				"to balance slot counts together with other measures, use slots"))
+		case m < 0:
+			faults = append(faults, fmt.Errorf("--by %q: want bytes, keys, ops, slots or count", name))
+		case !slices.Contains(o.Measures, Measure(m)):
+			o.Measures = append(o.Measures, Measure(m))
+		}
+	}
+	return errors.Join(faults...)
+}
+
+// CountsRequests reports whether the requests of the inputs have to be counted for --count-for.
+// The argument monitor is the value of --monitor.
+func (o *Options) CountsRequests(inputs []string, monitor time.Duration) bool {
+	wanted := slices.Contains(o.Measures, Ops) && monitor == 0
+	return wanted && len(inputs) == 1 && keyset.IsLive(inputs[0]) && o.Slots == int(slot.DefaultCount)
 }
 
 // RankTags returns the measure by which hash tags are ranked. The report can

@@ -3,6 +3,8 @@ package plan
 import (
 	"fmt"
 	"io"
+	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -79,6 +81,7 @@ type Report struct {
 	targets      [][]float64         // the fair shares, by measure and node
 	reached      *Outcome            // has the imbalance after a part of the plan; nil unless StopBefore was called
 	measured     *rebalance.Interval // the imbalance by ops after the moves; nil unless Remeasured was called
+	reweighed    map[string]float64  // the imbalance by the sizes after the moves; nil unless Reweighed was called
 	costUnknown  bool                // the inputs name only keys that were requested
 
 	// File holds the moves as a plan file does.
@@ -255,7 +258,7 @@ func New(o *Options, s *keyset.Summary) (*Report, error) {
 	r.addMoves(loads)
 	r.addLongestOpen(s, loads, o.RoundTrip)
 	err = r.addSchedule(o, loads)
-	r.Notices = append(report.NoticesOf(s), r.ownNotices()...)
+	r.Notices = append(report.NoticesOf(s), r.OwnNotices()...)
 	return r, err
 }
 
@@ -391,6 +394,42 @@ func (r *Report) setAfter(owners *slot.Topology) {
 func (r *Report) StopBefore(left []rebalance.SlotMove) {
 	r.setAfter(r.ownersWithout(left))
 	r.reached = &Outcome{Imbalance: r.ImbalanceWithout(left), balanced: r.BalancedBy}
+}
+
+// Reweighed notes the keys and bytes of a reading after the moves, and returns the imbalance by
+// each balanced measure. What the report calls "after" then has these in place of the forecast.
+func (r *Report) Reweighed(s *keyset.Summary) map[string]float64 {
+	r.scored = r.withSizes(s)
+	r.targets = r.scored.Targets()
+	r.setAfter(r.after)
+	r.reweighed = r.ImbalanceWithout(nil)
+	return maps.Clone(r.reweighed)
+}
+
+// Drift returns how far a reading after the moves is from the forecast. That is the largest
+// difference in any node's keys or bytes, as a fraction of the node's fair share.
+func (r *Report) Drift(s *keyset.Summary) (drift float64) {
+	present := r.withSizes(s)
+	expected, found := r.scored.Assess(r.after).Loads, present.Assess(r.after).Loads
+	presentTargets := present.Targets()
+	for _, m := range []Measure{Keys, Bytes} {
+		for i, target := range presentTargets[m] {
+			if target > 0 && r.targets[m][i] > 0 {
+				drift = max(drift, math.Abs(found[m][i]/target-expected[m][i]/r.targets[m][i]))
+			}
+		}
+	}
+	return drift
+}
+
+// withSizes returns the scored problem with the keys and bytes of another reading.
+func (r *Report) withSizes(s *keyset.Summary) *rebalance.Problem {
+	loads := Loads(s, r.after.Count())
+	problem := *r.scored
+	problem.Loads = slices.Clone(problem.Loads)
+	problem.Loads[Keys] = loads[Keys]
+	problem.Loads[Bytes] = loads[Bytes]
+	return &problem
 }
 
 // newPlanFloor returns the report on a floor: a lower bound on the imbalance,

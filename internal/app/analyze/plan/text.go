@@ -40,7 +40,7 @@ func (r *Report) summaryTable(further human.Cell) *human.Table {
 		after = r.promised()
 	}
 	skew := cmp.Or(r.reached, &r.Plan).Worst()
-	if r.measured != nil {
+	if r.measured != nil || (r.reweighed != nil && skew >= 0) {
 		skew = slices.Max(lists.Map(r.Nodes, func(n planNode) float64 { return n.OverAfter }))
 	}
 	t := human.Facts().Named(human.Summary)
@@ -154,10 +154,14 @@ func (r *Report) Promise() string {
 
 func (r *Report) promised() rebalance.Interval {
 	after := *cmp.Or(r.measured, &r.OpsSample.After)
+	imbalance := r.Plan.Imbalance
+	if r.reweighed != nil {
+		imbalance = r.reweighed
+	}
 	for _, name := range r.BalancedBy {
 		if name != Ops.String() {
-			after.Low = max(after.Low, r.Plan.Imbalance[name])
-			after.High = max(after.High, r.Plan.Imbalance[name])
+			after.Low = max(after.Low, imbalance[name])
+			after.High = max(after.High, imbalance[name])
 		}
 	}
 	return after
@@ -355,6 +359,9 @@ func (r *Report) nodesSection() human.Section {
 	s := human.Section{Title: "Nodes, before → after", Table: t.WithoutEmpty()}
 	if more := len(r.Nodes) - len(shown); more > 0 {
 		s.Notes = human.Say(fmt.Sprintf("These are furthest from their fair share. %s more are in the CSV and JSON.", human.Counted(more, "node")))
+	}
+	if r.reweighed != nil {
+		s.Notes = append(s.Notes, human.Say("The sizes afterwards were measured, and include what clients have written meanwhile.")...)
 	}
 	if r.measured != nil {
 		s.Notes = append(s.Notes, human.Say("The ops afterwards were measured, and are scaled to the sum of those before.")...)

@@ -1,12 +1,7 @@
 package record
 
 import (
-	"bufio"
 	"context"
-	"crypto/sha1"
-	"fmt"
-	"math"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -14,6 +9,7 @@ import (
 	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/scriptsource"
 )
 
 // named is what a log refers to.
@@ -27,20 +23,12 @@ type named struct {
 // server buffer them.
 func (n *node) readLog(ctx context.Context) (named, error) {
 	found := named{scripts: map[string]bool{}, keys: map[int]map[string]bool{}}
-	file, err := os.Open(filepath.Join(n.files.dir, n.Log))
-	if err != nil {
-		return found, err
-	}
-	defer file.Close()
-	lines := bufio.NewScanner(file)
-	lines.Buffer(make([]byte, 256<<10), math.MaxInt)
 	var transactions traffic.Transactions
 	learner := tap.Learner{Server: n.options}
 	defer learner.Close()
-	var c traffic.Command
-	for lines.Scan() {
-		if c.Parse(lines.Bytes()) != nil || c.Split() != nil {
-			continue
+	err := eachLine(filepath.Join(n.files.dir, n.Log), func(c *traffic.Command) {
+		if c.Split() != nil {
+			return
 		}
 		learner.See(ctx, &c.MonitorLine)
 		spec := keyspec.Find(c.Args)
@@ -59,13 +47,13 @@ func (n *node) readLog(ctx context.Context) (named, error) {
 				found.keys[c.DB][string(c.Args[key.Arg])] = true
 			}
 		}
-	}
+	})
 	n.commands = learner.Found
-	return found, lines.Err()
+	return found, err
 }
 
 // readScripts reads the functions, and the scripts of a server that shows them, as Valkey
-// does. A replay tells which ones it lacks.
+// does. AddSources tells which ones are lacking.
 func (n *node) readScripts(conn *resp.Conn, hashes map[string]bool) {
 	replies, _ := conn.Exchange([]string{"FUNCTION", "LIST", "WITHCODE"})
 	for _, library := range replies[0].Elems {
@@ -79,7 +67,7 @@ func (n *node) readScripts(conn *resp.Conn, hashes map[string]bool) {
 		if err != nil {
 			return
 		}
-		if text := replies[0].Text; fmt.Sprintf("%x", sha1.Sum([]byte(text))) == hash {
+		if text := replies[0].Text; scriptsource.SHA1([]byte(text)) == hash {
 			n.scripts[hash] = text
 		}
 	}

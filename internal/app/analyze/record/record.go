@@ -8,6 +8,9 @@
 // A server sends +FULLRESYNC when it takes its snapshot, so the log has no command whose
 // effect is in the RDB file. The writes of the round trip in between are taken from the
 // replication stream, up to the offset in INFO. Replicas that serve reads get a Monitor too.
+//
+// Redis does not reveal the source of a script. [AddSources] takes it from the user, right after
+// the recording or at any later time.
 package record
 
 import (
@@ -240,7 +243,7 @@ func complete(r *recording.Recording, nodes []*node, files *folder) (err error) 
 			}
 		}
 		for sha, text := range n.scripts {
-			if name := "script-" + sha + ".lua"; !slices.Contains(r.Scripts, name) {
+			if name := recording.ScriptName(sha); !slices.Contains(r.Scripts, name) {
 				r.Scripts = append(r.Scripts, name)
 				err = cmp.Or(err, files.write(name, text))
 			}
@@ -249,7 +252,7 @@ func complete(r *recording.Recording, nodes []*node, files *folder) (err error) 
 	slices.Sort(r.Scripts)
 	slices.Sort(libraries)
 	for i, text := range slices.Compact(libraries) {
-		r.Libraries = append(r.Libraries, fmt.Sprintf("library%d.lua", i+1))
+		r.Libraries = append(r.Libraries, recording.LibraryName(i+1))
 		err = cmp.Or(err, files.write(r.Libraries[i], text))
 	}
 	if err != nil {

@@ -7,12 +7,12 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
-	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
-// This file corrects sizes that add up to more than the servers use. The used_memory
-// is the truth; MEMORY USAGE and the model of a dump are estimates.
+// MEMORY USAGE and the model of a dump are estimates, and may add up to more than the servers use. No
+// node needs more memory for the same keys than it has today, so used_memory bounds a plan of nodes.
+// It never raises a size, and never changes the size of a key or a growth in a report.
 
 // ExcessOf returns by how much the sizes of the keys exceed what used_memory leaves for
 // them, on the servers where that is notable.
@@ -25,36 +25,15 @@ func ExcessOf(usages []Usage) float64 {
 	})
 }
 
-// leastRealShare is the least that a stream with pending entries takes, as a share of
-// what MEMORY USAGE reports.
-const leastRealShare = 0.14
-
-// WithoutExcess takes the excess of a keyset from the memory of its slots, and returns
-// that. It takes it first from the streams with pending entries, which are the usual
-// cause, and the rest from all slots by their sizes.
+// WithoutExcess takes the excess of a keyset from the memory of its slots, by their sizes, and returns that.
 func WithoutExcess(memory []float64, s *keyset.Summary) []float64 {
 	excess := ExcessOf(UsagesOf(s))
 	if excess == 0 {
 		return memory
 	}
-	doubtful := func(stream keyset.Stream) float64 {
-		return (1 - leastRealShare) * min(float64(stream.Bytes), pendingBytes*float64(stream.Pending))
-	}
-	if all := lists.SumOf(s.Streams, doubtful); all > 0 {
-		share := min(1, excess/all)
-		for _, stream := range s.Streams {
-			at := slot.Of([]byte(stream.Key))
-			taken := min(memory[at], share*doubtful(stream))
-			memory[at] -= taken
-			excess -= taken
-		}
-	}
 	scale := max(0, 1-excess/lists.Sum(memory))
 	return lists.Map(memory, func(bytes float64) float64 { return scale * bytes })
 }
-
-// pendingBytes is the most that MEMORY USAGE counts for a pending entry.
-const pendingBytes = 1040
 
 // ExcessNotices says that the sizes were scaled. It returns nil if they have no excess.
 func ExcessNotices(usages []Usage) notice.List {

@@ -45,18 +45,6 @@ func DoubtSizes(s *keyset.Summary, stringBytes float64) []string {
 		"unless that was buffers or scripts; the running server tells which", human.Bytes(spare), human.Change(spare/float64(s.Bytes)))}
 }
 
-// DoubtPending returns a clause if a notable part of sizes from MEMORY USAGE may be that
-// of pending entries, which it counts wrongly.
-func DoubtPending(s *keyset.Summary) []string {
-	doubtful := lists.SumOf(s.Streams, func(stream keyset.Stream) float64 {
-		return min(float64(stream.Bytes), pendingBytes*float64(stream.Pending))
-	})
-	if doubtful <= modelError*float64(s.Bytes) {
-		return nil
-	}
-	return []string{"the sizes of streams with pending entries come from MEMORY USAGE, which can be far off; an RDB file gives better ones"}
-}
-
 // ExcessOfKeys is ExcessOf for the keys alone: it leaves room for their tables too.
 func ExcessOfKeys(s *keyset.Summary) float64 {
 	excess := ExcessOf(UsagesOf(s))

@@ -95,6 +95,7 @@ func (m *Coordinator) Send(ctx context.Context, load request.Load, phase Phase) 
 		FillMisses: load.Refill != nil, Preloaded: phase.Preloaded, Threads: load.Threads, Recorded: load.Recorded, Connect: m.connect,
 	}}
 	m.connect = false
+	t.order.CountsIterations = load.CountsIterations
 	t.order.Endable = load.End != nil
 	t.end = load.End
 	t.trace = t.order.Recipe.Reader

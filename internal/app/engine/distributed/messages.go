@@ -18,7 +18,7 @@ import (
 // Protocol is the version of all that a coordinator and its agents send each other. Builds
 // from source may have no version of their own, so raise it with any change to these messages,
 // to the states within them, to those of package agentrpc, or to agents.Order.
-const Protocol = 11
+const Protocol = 13
 
 // order tells the agents what to do in a phase.
 type order struct {
@@ -49,6 +49,8 @@ type order struct {
 	// nanoseconds.
 	LedgerSlack int64
 	Notes       bool // record the messages that are sent to the workload's receivers
+	// CountsIterations is as in request.Load.
+	CountsIterations bool
 	// FillMisses makes clients write each key that a read did not find.
 	// With Preloaded, they write only keys that the preload also writes.
 	FillMisses, Preloaded bool

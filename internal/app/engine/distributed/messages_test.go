@@ -31,7 +31,7 @@ func describe(w io.Writer, t reflect.Type, seen map[reflect.Type]bool) {
 func TestOtherMessagesAreAnotherProtocol(t *testing.T) {
 	// 2 differs in the state of a recorder, 3 in its questions, 7 in the state of a ledger, 9 in the members of agents.Order,
 	// 10 in how a token is proved, and 11 in the state of a witness.
-	digests := map[int]string{1: "5db45fa96ad2", 2: "5db45fa96ad2", 3: "5db45fa96ad2", 4: "f6837ae73ae5", 5: "44d2febe9b73", 6: "9ee6b208224f", 7: "9ee6b208224f", 8: "8ffa7b4b1040", 9: "8ffa7b4b1040", 10: "8ffa7b4b1040", 11: "8ffa7b4b1040"}
+	digests := map[int]string{1: "5db45fa96ad2", 2: "5db45fa96ad2", 3: "5db45fa96ad2", 4: "f6837ae73ae5", 5: "44d2febe9b73", 6: "9ee6b208224f", 7: "9ee6b208224f", 8: "8ffa7b4b1040", 9: "8ffa7b4b1040", 10: "8ffa7b4b1040", 11: "8ffa7b4b1040", 12: "11d5d5ab7a64", 13: "49c3c1d5d5c6"}
 	digest := sha256.New()
 	for _, message := range []any{order{}, report{}, agentProgress{}, phaseUpdate{}} {
 		describe(digest, reflect.TypeOf(message), map[reflect.Type]bool{})

@@ -58,7 +58,7 @@ func (s *Part) Begin(text []byte) (*PhaseRun, error) {
 	st.load = request.Load{
 		Streams: streams, Connections: share(o.Connections, s.index, s.agents), Pipeline: o.Pipeline,
 		Nanos: o.Nanos, DrainNanos: o.DrainNanos, Slots: o.Slots, Churn: o.Churn, Capped: o.Capped, Threads: o.Threads,
-		Recorded: o.Recorded,
+		Recorded: o.Recorded, CountsIterations: o.CountsIterations,
 	}
 	if o.Endable {
 		st.load.End = &st.end

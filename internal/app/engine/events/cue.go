@@ -68,7 +68,7 @@ func (c clockCue) checkAhead(ctx context.Context) {
 
 func (c clockCue) await(ctx context.Context, at time.Duration, requests int64) bool {
 	return c.Poll(ctx, eventPrecision, func() bool {
-		if requests > 0 && c.recorder.Live().Requests >= requests {
+		if requests > 0 && c.countedRequests() >= requests {
 			return true
 		}
 		if c.timed {
@@ -76,6 +76,12 @@ func (c clockCue) await(ctx context.Context, at time.Duration, requests int64) b
 		}
 		return requests == 0
 	})
+}
+
+// countedRequests returns how much of the load's number of requests has ended.
+func (c clockCue) countedRequests() int64 {
+	live := c.recorder.Live()
+	return live.Requests - live.Conditional
 }
 
 // nextCue is the cue of a step that begins when the one before it has ended, and the cluster is calm.

@@ -10,19 +10,18 @@ import (
 
 func TestOnlyWholeIterationsAreTimed(t *testing.T) {
 	var earlier, later period
-	record := func(p *period, status request.Status, it request.Iteration) {
+	record := func(p *period, it request.Iteration) {
 		var r request.Request
 		r.Iteration = &it
-		r.Status = status
 		p.timeIteration(&r)
 	}
 	ended := func(took time.Duration) request.Iteration { return request.Iteration{Ended: true, Nanos: int64(took)} }
 	for range 9 {
-		record(&earlier, request.OK, ended(20*time.Millisecond))
+		record(&earlier, ended(20*time.Millisecond))
 	}
-	record(&earlier, request.OK, request.Iteration{Nanos: int64(time.Hour)}) // more steps follow
-	record(&earlier, request.Failed, ended(time.Hour))
-	record(&later, request.TimedOut, ended(3*time.Second))
+	record(&earlier, request.Iteration{Nanos: int64(time.Hour)}) // more steps follow
+	record(&earlier, request.Iteration{Ended: true, Nanos: int64(time.Hour), Failed: true, Refused: true})
+	record(&later, request.Iteration{Ended: true, Nanos: int64(3 * time.Second), Failed: true})
 
 	earlier.iterations.absorb(&later.iterations)
 	got := earlier.iterations.latency()

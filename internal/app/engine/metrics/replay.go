@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/app/engine/runconfig"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/text/human"
@@ -60,7 +61,7 @@ var alterations = [replay.Alterations]struct {
 	kind          notice.Kind
 	subject, text string
 }{
-	replay.ScriptUnknown:    {traceScriptsReplaced, "unknown", "call a script whose text is unknown, or that the system refused" + replaced + "; give its text with --script FILE"},
+	replay.ScriptUnknown:    {traceScriptsReplaced, "unknown", "call a script whose text is unknown, or that the system refused" + replaced + "; " + giveScript},
 	replay.ScriptUnconfined: {traceScriptsReplaced, "prefix", "call a script that may miss the prefix of its keys" + replaced + "; it runs on a local system, or on an empty one with --overwrite, if its text is known (--script FILE)"},
 	replay.ScriptExpires:    {traceScriptsReplaced, "expiry", "call a script that sets a time of expiry, which is past by now" + replaced},
 	replay.ScriptCrossSlot:  {traceScriptsReplaced, "slots", "call a script with keys in several slots" + replaced + "; it runs on a standalone server"},
@@ -69,6 +70,8 @@ var alterations = [replay.Alterations]struct {
 		"raise --connections, or imitate short connections with --reconnect-every"},
 	replay.GuessedID: {traceAltered, "streams", "name stream entries whose IDs the server makes from its clock; some miss their entry, which may then stay pending"},
 }
+
+const giveScript = "give its text with --script FILE, or add it to a recording once with `analyze record FOLDER --script FILE`"
 
 const replaced = ", so the commands that it called were sent as a transaction, without the cost of Lua"
 
@@ -135,15 +138,24 @@ func checkSkipped(o replay.Omission) (notices notice.List) {
 	return notices
 }
 
-// CheckAborts returns a warning if transactions after a WATCH got a null reply.
-func CheckAborts(ops []results.Operation) (notices notice.List) {
+// CheckAborts returns a warning if a larger share of the transactions got a null reply after a
+// WATCH than the application's did. survey is nil if the log could not be read beforehand.
+func CheckAborts(ops []results.Operation, survey *replay.Survey) (notices notice.List) {
 	watches := slices.ContainsFunc(ops, func(op results.Operation) bool { return op.Name == "WATCH" })
-	for _, op := range ops {
-		if watches && op.Name == "MULTI" && op.Misses > 0 {
-			notices.Addf(traceAborts, "%s of %s were aborted by WATCH, or only read missing keys, and count as successes: "+
-				"clients overlap more than they did if --speed is higher or the system is slower", human.Count(op.Misses), human.Counted(op.Requests, "transaction"))
-		}
+	multi := lists.Find(ops, func(op *results.Operation) bool { return op.Name == "MULTI" })
+	if !watches || multi == nil || multi.Misses == 0 {
+		return nil
 	}
+	recorded := ""
+	if survey != nil && survey.Transactions > 0 {
+		if float64(multi.Misses)/float64(multi.Requests) <= float64(survey.Aborted)/float64(survey.Transactions) {
+			return nil
+		}
+		recorded = fmt.Sprintf("; the recording has %s aborted of %s", human.Count(survey.Aborted), human.Count(survey.Transactions))
+	}
+	notices.Addf(traceAborts, "%s of %s were aborted by WATCH, or only read missing keys, and count as successes%s. "+
+		"Clients overlap more than they did if --speed is higher or the system is slower",
+		human.Count(multi.Misses), human.Counted(multi.Requests, "transaction"), recorded)
 	return notices
 }
 
@@ -151,7 +163,7 @@ func CheckAborts(ops []results.Operation) (notices notice.List) {
 func CheckScripts(t *results.Totals) (notices notice.List) {
 	if n := t.ErrorKinds["NOSCRIPT"]; n > 0 {
 		notices.Addf(traceScriptsMissing, "%s failed with NOSCRIPT, because the log shows neither the script nor its commands: "+
-			"give its text with --script FILE", human.Counted(n, "request"))
+			giveScript, human.Counted(n, "request"))
 	}
 	return notices
 }

@@ -52,7 +52,20 @@ func checkWarning(t *testing.T, got notice.List, kind notice.Kind, facts ...stri
 
 func TestAbortsNeedAWatch(t *testing.T) {
 	ops := []results.Operation{{Name: "MULTI", Requests: 9, Misses: 1}, {Name: "WATCH", Requests: 9}}
-	if !CheckAborts(ops).Has(traceAborts) || CheckAborts(ops[:1]) != nil {
-		t.Errorf("with WATCH: %v; without: %v", CheckAborts(ops), CheckAborts(ops[:1]))
+	if !CheckAborts(ops, nil).Has(traceAborts) || CheckAborts(ops[:1], nil) != nil {
+		t.Errorf("with WATCH: %v; without: %v", CheckAborts(ops, nil), CheckAborts(ops[:1], nil))
+	}
+}
+
+func TestRecordedAbortsAreNoFaultOfTheReplay(t *testing.T) {
+	recorded := &replay.Survey{Transactions: 21, Aborted: 7}
+	replayed := func(transactions, aborted int64) notice.List {
+		return CheckAborts([]results.Operation{{Name: "MULTI", Requests: transactions, Misses: aborted}, {Name: "WATCH"}}, recorded)
+	}
+	if once, amplified := replayed(21, 7), replayed(63, 21); once != nil || amplified != nil {
+		t.Errorf("as recorded: %v; three copies: %v", once, amplified)
+	}
+	if more := replayed(21, 8); !more.Has(traceAborts) || !strings.Contains(more[0].Text, "the recording has 7 aborted of 21") {
+		t.Errorf("with one more abort: %v", more)
 	}
 }

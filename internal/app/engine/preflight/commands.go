@@ -42,19 +42,39 @@ func (r *Run) checkCommands() (notes notice.List, err error) {
 	if !r.Target.NeedsOneSlot() {
 		return notes, nil
 	}
-	count := r.Target.Topology.Count()
-	for _, commands := range exampleRequests(w) {
-		var keys [][]byte
-		for _, words := range commands {
-			keys = append(keys, keysOf(words)...)
-		}
-		if i := slices.IndexFunc(keys, func(key []byte) bool { return count.Of(key) != count.Of(keys[0]) }); i > 0 {
-			return nil, app.Usagef("a cluster refuses %s with keys of several slots, such as %.60q and %.60q. Give them one hash tag, "+
-				"as in MGET {{key:1}}:a {{key:1}}:b, or %s",
-				strings.ToUpper(string(commands[0][0])), keys[0], keys[i], standaloneAdvice(r.Target.About))
+	return notes, r.checkOneSlot()
+}
+
+// checkOneSlot refuses the keys of several slots in one request, or from a WATCH to its transaction.
+func (r *Run) checkOneSlot() error {
+	advice := standaloneAdvice(r.Target.About)
+	for _, commands := range exampleRequests(r.Workload) {
+		if first, other := r.keysOfTwoSlots(commands); other != nil {
+			return app.Usagef("a cluster refuses %s with keys of several slots, such as %.60q and %.60q. Give them one hash tag, "+
+				"as in MGET {{key:1}}:a {{key:1}}:b, or %s", strings.ToUpper(string(commands[0][0])), first, other, advice)
 		}
 	}
-	return notes, nil
+	for _, frames := range r.Workload.WatchExamples(slotExamples) {
+		if watched, other := r.keysOfTwoSlots(resp.SplitCommands(slices.Concat(frames...))); other != nil {
+			return app.Usagef("the steps from WATCH to its transaction share one connection, so a cluster needs their keys in one slot, "+
+				"but %.60q is not in that of %.60q. Give them one hash tag, as in {{key:1}}:stock and {{key:1}}:orders, "+
+				"move that step before the WATCH or after the transaction, or %s", other, watched, advice)
+		}
+	}
+	return nil
+}
+
+// keysOfTwoSlots returns the first key of some commands, and one of another slot. That is nil if there is none.
+func (r *Run) keysOfTwoSlots(commands [][][]byte) (first, other []byte) {
+	var keys [][]byte
+	for _, words := range commands {
+		keys = append(keys, keysOf(words)...)
+	}
+	count := r.Target.Topology.Count()
+	if i := slices.IndexFunc(keys, func(key []byte) bool { return count.Of(key) != count.Of(keys[0]) }); i > 0 {
+		return keys[0], keys[i]
+	}
+	return nil, nil
 }
 
 // standaloneAdvice says how to get a target that takes keys of several slots in place of a cluster.
@@ -84,10 +104,12 @@ func keysOf(words [][]byte) (names [][]byte) {
 	return names
 }
 
+// slotExamples is the number of examples of each line. Two random keys may share a slot by chance.
+const slotExamples = 4
+
 // exampleRequests returns the commands of some requests of each line.
 func exampleRequests(w *workloads.Workload) (all [][][][]byte) {
-	const each = 4 // two random keys share a slot by chance
-	for _, frame := range w.Examples(each) {
+	for _, frame := range w.Examples(slotExamples) {
 		all = append(all, resp.SplitCommands(frame))
 	}
 	return all

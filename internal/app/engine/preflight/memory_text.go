@@ -91,7 +91,7 @@ func (m *Memory) lines() (lines []string) {
 	if len(nodes) > 1 {
 		text += fmt.Sprintf(". All %d nodes together: %s", len(nodes), human.Bytes(lists.SumOf(m.planned, need.total)))
 	}
-	lines = append(lines, text)
+	lines = append(lines, text+m.replicasText(nodes))
 	if unknown := m.unknownLimit(); unknown != "" {
 		lines = append(lines, unknown)
 	}
@@ -103,6 +103,20 @@ func (m *Memory) lines() (lines []string) {
 		lines = append(lines, "the keys may grow beyond that"+stops)
 	}
 	return lines
+}
+
+// replicasText adds what the replicas of some nodes need, which hold the same keys. It returns "" if there are none.
+func (m *Memory) replicasText(nodes []int) string {
+	replicas, bytes := int64(0), 0.0
+	for _, i := range nodes {
+		copies := max(0, m.run.Target.Before[i].Copies)
+		replicas += copies
+		bytes += float64(1+copies) * m.planned[i].total()
+	}
+	if replicas == 0 {
+		return ""
+	}
+	return fmt.Sprintf(". With %s: %s", human.Counted(replicas, "replica"), human.Bytes(bytes))
 }
 
 // grows reports whether a phase of unknown length adds to the keys.

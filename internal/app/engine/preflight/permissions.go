@@ -124,6 +124,11 @@ func (m *missing) ask(ctx context.Context, p *prober, commands [][]any, removes 
 		return err
 	}
 	for i, command := range all {
+		if isUncheckedWatch(command, answers[i]) {
+			if answers[i], err = p.do(ctx, command...); err != nil { // it changes no data
+				return err
+			}
+		}
 		if lackOf(answers[i]).mayBeName() && !admin.IsRunPrefix(m.prefix) {
 			if answers[i], err = p.confirm(ctx, command, answers[i]); err != nil {
 				return err
@@ -140,6 +145,11 @@ func (m *missing) ask(ctx context.Context, p *prober, commands [][]any, removes 
 		m.add([]any{removal.Delete}, del)
 	}
 	return nil
+}
+
+// isUncheckedWatch reports whether a node has refused to queue a WATCH before it checked the permission, as Valkey does.
+func isUncheckedWatch(command []any, answer error) bool {
+	return strings.EqualFold(fmt.Sprint(command[0]), "WATCH") && strings.Contains(fmt.Sprint(answer), "not allowed inside a transaction")
 }
 
 // readOnlyCommands lists commands that change nothing.
@@ -163,7 +173,8 @@ func (l lack) mayBeName() bool { return l != lacksNothing && l != lacksCommand }
 // searches for whole phrases, because the individual words may occur in a user
 // name.
 func lackOf(err error) lack {
-	switch text := fmt.Sprint(err); {
+	const refusedExec = "EXECABORT Transaction discarded because of: "
+	switch text := strings.TrimPrefix(fmt.Sprint(err), refusedExec); {
 	case err == nil || !strings.HasPrefix(text, "NOPERM"):
 		return lacksNothing
 	case strings.Contains(text, "permissions to run"):

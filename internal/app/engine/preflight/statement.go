@@ -61,6 +61,7 @@ type Statement struct {
 	Needs       []Need        // empty if the run may begin
 	Notices     notice.List   // for the record
 	Differences notice.List   // between the target and a recorded server
+	Layout      string        // how the slots of local nodes are divided; "" if that goes without saying
 	Cores       *Cores        // nil without --cores
 	Opening     time.Duration // how long it took to launch the target or to connect to it
 	Warnings    notice.List   // about options that do not apply as given, or change the result

@@ -29,18 +29,20 @@ const (
 
 // State is a summary of a running phase.
 type State struct {
-	Phase     string
-	Share     float64 // share of the phase that is done, from 0 to 1; negative: unknown
-	Requests  int64   // number of requests that have ended in this phase
-	Errors    int64
-	OpsPerSec float64
-	P50US     float64 // median response time in the last complete interval; 0: unknown
-	P99US     float64
-	HitRatio  *float64      // share of reads in that interval that found their key; nil: unknown
-	Elapsed   time.Duration // time since the start of the phase
-	Agents    []string      // names of the agents that send the load; empty if this process sends it
-	Lost      int           // number of agents that were lost
-	Trial     int           // number of the session's trial, from 1; 0: the phase is no trial
+	Phase    string
+	Share    float64 // share of the phase that is done, from 0 to 1; negative: unknown
+	Requests int64   // number of requests that have ended in this phase
+	Errors   int64
+	// Conditional is the number of those Requests that do not count toward the phase's length.
+	Conditional int64
+	OpsPerSec   float64
+	P50US       float64 // median response time in the last complete interval; 0: unknown
+	P99US       float64
+	HitRatio    *float64      // share of reads in that interval that found their key; nil: unknown
+	Elapsed     time.Duration // time since the start of the phase
+	Agents      []string      // names of the agents that send the load; empty if this process sends it
+	Lost        int           // number of agents that were lost
+	Trial       int           // number of the session's trial, from 1; 0: the phase is no trial
 
 	// The following fields are only set during the measurement.
 	OfferedPerSec float64               // rate at which requests are due; 0: closed loop
@@ -164,7 +166,7 @@ func (l *lastReport) state(s *stage, now time.Time) State {
 		state.Share = min(1, state.Elapsed.Seconds()/s.planned.Seconds())
 	}
 	if s.total > 0 {
-		state.Share = max(state.Share, min(1, float64(state.Requests)/float64(s.total)))
+		state.Share = max(state.Share, min(1, float64(state.Requests-state.Conditional)/float64(s.total)))
 	}
 	if l.stage != s {
 		*l = lastReport{stage: s, since: s.since}
@@ -185,7 +187,7 @@ func LiveOf(r *results.Recorder, ratePerSec float64) Live {
 		return State{
 			Requests: l.Requests, Errors: l.Errors, OpsPerSec: l.OpsPerSec, P50US: l.P50US, P99US: l.P99US, HitRatio: l.HitRatio,
 			OfferedPerSec: ratePerSec, LagP99US: l.LagP99US, Latest: l.Latest, Response: &response,
-			Commands: commands, Iterations: iterations,
+			Commands: commands, Iterations: iterations, Conditional: l.Conditional,
 		}
 	}
 }

@@ -49,7 +49,7 @@ func (w *Written) Record(worker int, r *request.Request) {
 }
 
 // RecordBatch records the last request of a batch, which has its highest sequence number.
-// A preload makes no batches.
+// That holds in a preload too, whose batches have the keys of one stream.
 func (w *Written) RecordBatch(worker int, b *request.Batch) {
 	if n := len(b.Items); n > 0 {
 		w.Record(worker, b.Request(n-1))

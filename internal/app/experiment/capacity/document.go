@@ -33,6 +33,8 @@ type curve struct {
 	finding *results.CapacityFinding
 	trials  []results.CapacityTrial // by rate
 	shape   plot.Shape
+
+	iterationShare float64 // as in results.Capacity
 }
 
 func (s *Record) name() string { return cmp.Or(s.System, s.Config.Target, "the system") }
@@ -48,7 +50,7 @@ func (r *Report) Document() *human.Document { return r.document(output.View{}) }
 
 func (r *Report) document(view output.View) *human.Document {
 	first, names := r.Systems[0], r.names()
-	objectives, _ := search.ParseObjectives(first.Objective) // a record without one gets no line for it
+	objectives, _, _ := search.ParseObjectives(first.Objective) // a record without one gets no line for it
 	limited := lists.Map(objectives, func(o search.Objective) string { return o.Metric })
 	all := slices.Concat(drawnMetrics, limited)
 	slices.Sort(all)
@@ -63,6 +65,8 @@ func (r *Report) document(view output.View) *human.Document {
 	case len(curves) > 1 && len(limited) > 0: // all their lines together would crowd a terminal
 		charts.Charts = []human.Chart{latencyChart(limited[0]+" against load", curves, limited[:1], objectives[:1], view)}
 		more = human.Section{Only: human.OffTerminal, Title: "All percentiles", Charts: []human.Chart{chart}}
+	case len(curves) > 1: // the SLO limits only outcomes
+		charts.Charts = []human.Chart{latencyChart("p99 against load", curves, []string{"p99"}, nil, view)}
 	}
 	judged, notices := r.verdict()
 	if partial := r.Partial(); partial != "" { // the verdict covers only what was measured
@@ -81,7 +85,7 @@ func (r *Report) document(view output.View) *human.Document {
 			methods[i].Title = names[i] + ": " + methods[i].Title
 		}
 	}
-	doc.Sections = slices.Concat(doc.Sections, tables.Departures(true, replayed...), methods, []human.Section{pointsSection(curves)})
+	doc.Sections = slices.Concat(doc.Sections, tables.Departures(true, replayed...), methods, []human.Section{pointsSection(curves, r.outcomeMetrics())})
 	doc.Origin = tables.CapacityOrigin(first.Capacity)
 	doc.Origin.Subject = tables.Distinct(names)
 	if view.Medium == human.OnPage { // the title right above has them
@@ -102,7 +106,11 @@ func (r *Report) summarySection() human.Section {
 }
 
 // loadgenDecided reports whether the load generator was late in half of the failed trials or more.
+// If an outcome has set the capacity, the trials that overloaded it have decided nothing.
 func (s *Record) loadgenDecided() bool {
+	if s.Idle.LimitedBy == results.LimitedByOutcomes {
+		return false
+	}
 	failed := slices.DeleteFunc(slices.Clone(s.Trials), func(t results.CapacityTrial) bool { return t.Passed })
 	prompt := slices.DeleteFunc(slices.Clone(failed), func(t results.CapacityTrial) bool { return t.ClientBehind })
 	return len(failed) > 0 && 2*len(prompt) <= len(failed)
@@ -124,7 +132,7 @@ func (r *Report) curves() (all []curve) {
 		for _, finding := range []*results.CapacityFinding{&s.Idle, s.During} {
 			during := finding == s.During
 			other := func(t results.CapacityTrial) bool { return t.During != during }
-			c := curve{system: s.name(), finding: finding, trials: slices.DeleteFunc(slices.Clone(s.Curve), other)}
+			c := curve{system: s.name(), finding: finding, iterationShare: s.IterationShare, trials: slices.DeleteFunc(slices.Clone(s.Curve), other)}
 			if len(c.trials) == 0 {
 				c.trials = slices.DeleteFunc(slices.Clone(s.Trials), other)
 				c.shape = plot.Dots
@@ -203,10 +211,10 @@ func latencyChart(title string, curves []curve, metrics []string, objectives []s
 	return chart
 }
 
-// pointsSection lists what the charts draw.
-func pointsSection(curves []curve) human.Section {
-	t := human.NewTable(slices.Concat([]string{"", "target rate"}, drawnMetrics, []string{"SLO", "trial", "iteration p99"})...).
-		Texts(2+len(drawnMetrics), 3+len(drawnMetrics))
+// pointsSection lists what the charts draw, and the shares of some outcomes.
+func pointsSection(curves []curve, outcomes []string) human.Section {
+	heads := slices.Concat([]string{"", "target rate"}, drawnMetrics, []string{"SLO", "trial", "iteration p99", "iterations"})
+	t := human.NewTable(append(heads, lists.Map(outcomes, outcomeName)...)...).Texts(2+len(drawnMetrics), 3+len(drawnMetrics))
 	for _, c := range curves {
 		for _, trial := range c.trials {
 			row := []human.Cell{
@@ -224,7 +232,12 @@ func pointsSection(curves []curve) human.Section {
 			if micros := metricOf(trial, "iteration.p99"); !math.IsNaN(micros) {
 				iterations = human.Shown(report.LatencyText(*trial.Iterations, micros)).With("iteration_p99_us", micros)
 			}
-			t.Put(append(row, iterations)...)
+			rate := human.Shown("")
+			if c.iterationShare > 0 {
+				rate = human.Value("target_rate_iterations_per_s", c.iterationShare*trial.RatePerSec, human.Rate)
+			}
+			shares := lists.Map(outcomes, func(metric string) human.Cell { return outcomeCell(trial, metric) })
+			t.Put(slices.Concat(row, []human.Cell{iterations, rate}, shares)...)
 		}
 	}
 	return human.Section{Only: human.OffTerminal, Title: "The points of the curves", Table: t.Named("points").WithoutEmpty(),

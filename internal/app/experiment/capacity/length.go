@@ -5,13 +5,35 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/app"
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/app/experiment/capacity/search"
 )
 
 // trialTrips is the number of round trips in which a trial connects and awaits its last replies.
 const trialTrips = 10
+
+// waitsInTrial is the least length of a trial, in waits of an iteration. A trial begins with no iteration
+// under way, so it has too few conflicts and held connections until the first waits have ended.
+const waitsInTrial = 5
+
+// fitTrials sets the lengths of a plan that the user has left open. It refuses trials that are too short
+// for the longest wait of an iteration.
+func (e *Experiment) fitTrials(p *search.Plan, wait time.Duration) error {
+	switch least := waitsInTrial * wait; {
+	case wait == 0 || p.Trial >= least:
+	case e.ChoosesTrial:
+		p.Trial = least
+	default:
+		return app.Usagef("--trial %s is too short for iterations that wait for up to %s: give %s or more, or leave it out", p.Trial, wait, least)
+	}
+	if e.ChoosesHold {
+		p.Hold = search.HoldTrials * p.Trial
+	}
+	return nil
+}
 
 // span returns the range of the time that a system takes, from the statement of its session.
 func (e *Experiment) span(ctx context.Context, s *System, statement *preflight.Statement) (experiment.Span, error) {

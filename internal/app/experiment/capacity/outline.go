@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/engine/preflight"
 	"slotbench/internal/app/experiment"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/workloads/replay"
 )
@@ -18,8 +20,9 @@ func (e *Experiment) Outline(ctx context.Context, runner *experiment.Runner) (ou
 	if err := runner.AgreeOnFixedKeys(ctx, e.setups(), engine.Inquiry{Session: true, Dry: true}); err != nil {
 		return experiment.Outline{}, err
 	}
+	longestTrial := slices.Max(lists.Map(e.Systems, func(s *System) time.Duration { return s.search.Trial }))
 	outline.Schedule = fmt.Sprintf("Each system is filled, and saturated to find its peak throughput. Its capacity is then searched %s, "+
-		"in trials of %s, some of which overload it.", human.Counted(e.Search.Searches, "time"), e.Search.Trial)
+		"in trials of %s, some of which overload it.", human.Counted(e.Search.Searches, "time"), longestTrial)
 	if e.needsPilots() {
 		outline.Schedule += " Before that, a short trial run fills and saturates each system once more, to find the connections for all."
 	}

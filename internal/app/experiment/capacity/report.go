@@ -155,11 +155,27 @@ func read(dir string) (experiment.Report, error) {
 		if s.Notices == nil { // an older file
 			all.Systems[i].Notices = notice.FromSentences(notice.Warning, s.Warnings...)
 		}
+		if s.IterationShare == 0 {
+			s.SetIterationShare(countedIterationShare(s.Trials))
+		}
 		if s.Schema < 1 || s.Schema > results.Schema {
 			return nil, app.Usagef("%s: schema %d: this program reads 1 to %d", path, s.Schema, results.Schema)
 		}
 	}
 	return found, nil
+}
+
+// countedIterationShare returns the iterations for each request in the trials that passed. It stands for
+// Capacity.IterationShare in older files, whose workloads had no conditional steps.
+func countedIterationShare(trials []results.CapacityTrial) float64 {
+	var iterations, requests int64
+	for _, t := range trials {
+		if t.Passed && t.Iterations != nil {
+			iterations += t.Iterations.Count
+			requests += t.Requests
+		}
+	}
+	return float64(iterations) / float64(max(1, requests))
 }
 
 // trialRow is a trial of a capacity search, with the system that it measured.

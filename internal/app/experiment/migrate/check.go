@@ -50,6 +50,9 @@ func (e *Experiment) check() (shapes []shape, err error) {
 			return nil, app.Usagef("%s: %w", s.Name, err)
 		}
 		options := e.options(s, "")
+		if options.System.Topology != "" {
+			return nil, app.Usagef("%s: migrate fills and moves the first slots of equal ranges; with another --topology, use loadgen run --migrate N", s.Name)
+		}
 		if SetsWorkload(&options) {
 			return nil, app.Usagef("%s: migrate makes its own workload, the same for all systems; to move the slots of another, use loadgen run --migrate N", s.Name)
 		}

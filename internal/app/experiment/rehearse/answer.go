@@ -70,6 +70,9 @@ func (r *Report) leaving() string {
 	if n := r.newNodes(); n > 0 {
 		text += ", and needs " + human.Counted(n, "new node")
 	}
+	if r.PlanGiven {
+		return text + "."
+	}
 	return text + " (--remove chooses the nodes)."
 }
 
@@ -156,12 +159,12 @@ func (r *Report) obstacles() (lines []human.Line) {
 	}
 	if r.PlanRefused {
 		lines = append(lines, human.Line{Tone: human.Bad, Text: fmt.Sprintf("analyze balance will refuse the plan, because its inputs are in doubt "+
-			"and it leaves a slot skew of %s. First %s.", human.Ratio(r.Imbalance), doubtsRemedy)})
+			"and it leaves the bytes uneven. First %s.", doubtsRemedy)})
 	}
 	return lines
 }
 
-const doubtsRemedy = "rehearse again from inputs without warnings, or add --accept-doubts to the command"
+const doubtsRemedy = "make the plan again from inputs without warnings, or add --accept-doubts to the command"
 
 // remedies returns the obstacles, and what may become one.
 func (r *Report) remedies() []human.Line {
@@ -188,8 +191,8 @@ func (r *Report) instructions() []human.Line {
 	lines := r.remedies()
 	if len(r.Staying) > 0 {
 		lines = append(lines, human.Line{Tone: human.Fair, Text: fmt.Sprintf(
-			"The plan leaves %s in place, so the slot skew will be %s. Otherwise, %s, and rehearse again.",
-			titles(r.Staying), human.Ratio(r.Imbalance), remedy(r.Staying))})
+			"The plan leaves %s in place, so the %s will be %s. Otherwise, %s, and rehearse again.",
+			titles(r.Staying), r.skewName(), human.Ratio(r.Imbalance), remedy(r.Staying))})
 	}
 	if r.Source.Standalone {
 		lines = append(lines, human.Line{Text: fmt.Sprintf("The source is no cluster. The steps apply once its keys are in one of %s: see loadgen copy.",
@@ -216,6 +219,9 @@ func (r *Report) instructions() []human.Line {
 		text += ", with a node's address for " + unknownAddress
 	}
 	lines = append(lines, human.Line{Text: text + ":", Script: r.Command})
+	if slices.Contains(r.BalancedBy, plan.Ops.String()) {
+		lines = append(lines, human.Line{Text: "That command reports the skew by bytes. For that by requests, run analyze plan URL --by ops afterwards."})
+	}
 	if r.isPushed() {
 		return append(lines, pushedConsent(), r.pushedAfterwards())
 	}

@@ -35,7 +35,6 @@ type BigKey struct {
 	name  string          // as the server has it; "": unknown
 	class *template.Class // of the source, which may have more keys like it
 
-	overstated bool // see isOverstated
 }
 
 // Which keys are rehearsed by themselves.

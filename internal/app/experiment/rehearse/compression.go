@@ -37,28 +37,13 @@ func (e *Experiment) readCompression(ctx context.Context, from *source, keys []B
 	}
 	for i := range keys {
 		if k := &keys[i]; k.name != "" && owners.Owner(k.Slot) >= 0 {
-			sample := sampleValues(ctx, n, owners.Owner(k.Slot), k)
-			k.Compression = compressionOf(sample)
-			k.overstated = isOverstated(k, sample)
+			k.Compression = compressionOf(sampleValues(ctx, n, owners.Owner(k.Slot), k))
 		}
 	}
 }
 
 func (k *BigKey) sampledElements() int {
 	return int(min(max(sampledBytes*float64(max(k.Elements, 1))/k.Bytes, 1), mostElements))
-}
-
-// MEMORY USAGE counts about 550 bytes for each pending entry of a stream. The stand-in has values
-// of that size instead, which took twice as long to move: 1.1 s against 0.52 s for 300,000 entries.
-const (
-	overstatedFrom = 10 // times the size of its entries
-	overstatedTime = 2
-)
-
-// isOverstated reports whether the size of a stream is mostly that of pending entries.
-func isOverstated(k *BigKey, sample [][]byte) bool {
-	entries := float64(len(bytes.Join(sample, nil))) * float64(k.Elements) / float64(k.sampledElements())
-	return k.class.Kind == rdb.Stream && entries > 0 && k.Bytes > overstatedFrom*entries
 }
 
 // sampleValues returns some of the pieces of a key that the server compresses one by one.

@@ -162,7 +162,8 @@ func (r *Report) nodesSection() human.Section {
 			human.Shown(limit).With("maxmemory_bytes", n.LimitBytes))
 	}
 	s.Table = s.Table.WithoutEmpty()
-	s.Notes = append(s.Notes, human.Item(strings.TrimSpace(fmt.Sprintf("The slot skew (fullest node / fair share) will be %s. %s", human.Ratio(r.Imbalance), r.Uneven))))
+	s.Notes = append(s.Notes, human.Item(strings.TrimSpace(fmt.Sprintf("The %s (fullest node / fair share) will be %s. %s",
+		r.skewName(), human.Ratio(r.Imbalance), r.Uneven))))
 	return s
 }
 

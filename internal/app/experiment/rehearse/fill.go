@@ -138,12 +138,14 @@ func (r *rehearsal) extrapolate(m *mover, forkSeconds float64) (d duration, repe
 	return d, repeats, ok
 }
 
-// timeReading measures how long the command takes to read a running source, if it only has to
-// weigh the slots that move.
+// timeReading finds out how long the command reads a running source, before and after its moves.
+// If it cannot just weigh the slots that move, it scans all keys, as the rehearsal has done.
 func (r *rehearsal) timeReading(ctx context.Context) {
-	command := balance.Options{URL: r.from.url, Access: r.e.Access, Plan: r.plan.File, Limits: balance.DefaultLimits()}
+	command := balance.Options{URL: r.from.url, Access: r.e.Access, Plan: r.planFile(), Limits: balance.DefaultLimits()}
 	if took, err := command.TimeReading(ctx); err == nil {
 		r.report.Source.ReadingSeconds = took.Seconds()
+	} else if r.from.Keys <= balance.MaxRescannedKeys {
+		r.report.Source.ReadingSeconds = 2 * r.from.ReadingSeconds
 	}
 }
 
@@ -167,9 +169,6 @@ func (r *rehearsal) bigKeys(m *mover, moves []results.Event) []BigKey {
 		}
 		if k.PauseSeconds = pauseOf(&moves[i]); k.PauseSeconds != nil {
 			*k.PauseSeconds /= k.BuiltShare
-			if k.overstated {
-				*k.PauseSeconds /= overstatedTime
-			}
 			if m.strategy == targets.KeyByKey { // the source waits in MIGRATE while the key travels
 				*k.PauseSeconds += r.e.Network.RTTSeconds + r.e.Network.transfer(k.Bytes)
 			}

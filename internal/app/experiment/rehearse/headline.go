@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"slotbench/internal/app/analyze/plan"
@@ -12,7 +13,7 @@ import (
 // redis-cli, and what qualifies them.
 func (r *Report) headlineSection() human.Section {
 	answer := r.answer()
-	s := human.Section{Lead: answer[:1], Table: human.NewTable("", "slots", "data", "slot skew", "").Texts(4)}
+	s := human.Section{Lead: answer[:1], Table: human.NewTable("", "slots", "data", r.skewName(), "").Texts(4)}
 	mark := " "
 	if r.Uneven != "" {
 		mark = "*"
@@ -30,6 +31,15 @@ func (r *Report) headlineSection() human.Section {
 	s.Table = s.Table.WithoutEmpty()
 	s.Notes = append(s.Notes, answer[1:]...)
 	return s
+}
+
+// skewName names Imbalance. Unless it says otherwise, the skew of a rehearsal is by bytes. A plan
+// file may have been made for something else, so its skew always says what it is by.
+func (r *Report) skewName() string {
+	if !r.PlanGiven && !slices.ContainsFunc(r.BalancedBy, func(name string) bool { return name != plan.Bytes.String() }) {
+		return "slot skew"
+	}
+	return "slot skew by " + strings.Join(r.BalancedBy, " and ")
 }
 
 // cost returns the time of a method, and what clients will notice of it.

@@ -25,7 +25,7 @@ var (
 // setNotices fills Notices and the released fields, from the report's doubts and from
 // what its runs have noticed.
 func (r *Report) setNotices(ofRuns notice.List) {
-	r.Notices = notice.Merge(r.doubts, ofRuns, r.Source.notes)
+	r.Notices = notice.Merge(r.doubts, r.ofPlan, ofRuns, r.Source.notes)
 	r.Doubts = lists.Map(r.doubts.Texts(), human.Clean)
 	r.Warnings = ofRuns.Texts()
 }

@@ -3,6 +3,7 @@ package rehearse
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,18 +13,66 @@ import (
 	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/footprint"
+	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/load/tap"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 )
 
-// planOptions returns the balancer's options for the wanted number of nodes. Primaries
-// that have joined, and have no slots yet, are the first of the new nodes.
-func (e *Experiment) planOptions(s *source) (*plan.Options, error) {
+// newOptions returns the options that all plans for a source begin with.
+func newOptions(s *source) *plan.Options {
 	o := &plan.Options{
-		Slots: int(slot.DefaultCount), Measures: []plan.Measure{plan.Bytes}, Pinned: slices.Clone(e.Pin),
-		Tolerance: balance.DefaultTolerance, ToleranceText: human.Percent(balance.DefaultTolerance),
+		Slots: int(slot.DefaultCount), Tolerance: balance.DefaultTolerance, ToleranceText: human.Percent(balance.DefaultTolerance),
 	}
 	o.SetTopology(s.owners)
+	return o
+}
+
+// givenOptions returns the options with which analyze balance judges a plan file, once the
+// nodes that it needs have joined.
+func givenOptions(s *source, file *rebalance.Plan) (*plan.Options, error) {
+	joined := s.owners.Clone()
+	joined.Nodes = slices.Concat(joined.Nodes, make([]slot.Node, len(file.Nodes)))
+	after, err := file.Outcome(joined)
+	if err != nil {
+		return nil, app.Usagef("--plan: %w", err)
+	}
+	if len(rebalance.Moves(joined, after)) == 0 {
+		return nil, errors.New("--plan: no slot of the plan is left to move, so there is nothing to rehearse")
+	}
+	o := newOptions(s)
+	o.Add = max(0, slices.Max(serving(after))+1-o.Nodes)
+	after.Nodes = after.Nodes[:o.Nodes+o.Add]
+	o.Given = after
+	o.Measures = []plan.Measure{plan.Bytes}
+	return o, nil
+}
+
+// givenFile returns the file of --plan. Either it or the source may lack the names of the nodes,
+// so each node also gets a slot by which it is known, if the file has the slots before its moves.
+func (e *Experiment) givenFile() *rebalance.Plan {
+	file := *e.Plan
+	before, err := slot.FromTexts(file.Before, slot.Count(file.Count))
+	if err == nil && before.Slots(slot.NoOwner) == 0 && len(before.Nodes) <= len(file.Nodes) {
+		file.Nodes = slices.Clone(file.Nodes)
+		file.Anchor(before)
+	}
+	return &file
+}
+
+// planOptions returns the balancer's options for the wanted plan. Primaries
+// that have joined, and have no slots yet, are the first of the new nodes.
+func (e *Experiment) planOptions(s *source) (*plan.Options, error) {
+	if e.Plan != nil {
+		return givenOptions(s, e.givenFile())
+	}
+	o := newOptions(s)
+	o.Pinned = slices.Clone(e.Pin)
+	if len(e.By) == 0 {
+		o.Measures = []plan.Measure{plan.Bytes}
+	} else if err := o.SetMeasures(e.By); err != nil {
+		return nil, app.Usage(err)
+	}
 	for _, name := range e.Remove {
 		node, err := o.FindNode(name, o.Nodes)
 		if err != nil {
@@ -38,8 +87,8 @@ func (e *Experiment) planOptions(s *source) (*plan.Options, error) {
 	switch {
 	case to == 0:
 		return nil, app.Usagef("--remove leaves no node for the slots")
-	case to == from && len(o.Remove) == 0:
-		return nil, app.Usagef("--to %d: the cluster has that many primaries already; analyze balance evens them out", to)
+	case to == from && len(o.Remove)+len(e.By) == 0:
+		return nil, app.Usagef("--to %d: the cluster has that many primaries already; to even them out, add --by bytes or --by ops", to)
 	}
 	for _, node := range leavers(s.owners) {
 		if o.Nodes-len(o.Remove) > to && !slices.Contains(o.Remove, node) {
@@ -74,10 +123,18 @@ func (e *Experiment) makePlan(ctx context.Context, s *source, staying []BigKey) 
 	for _, k := range staying {
 		o.Pinned = append(o.Pinned, slot.Range{First: k.Slot, Last: k.Slot})
 	}
+	if err := cmp.Or(o.CheckMeasures(s.summary), o.CheckCoverage(s.summary)); err != nil {
+		return nil, err
+	}
+	o.LacksReads = s.summary.Notices().Has(tap.ReadsMissing)
 	o.Stop = ctx.Done()
 	planned, err := plan.New(o, s.summary)
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return nil, err
+	}
+	if planned.File.Len() == 0 && len(e.By) > 0 {
+		why := lists.Map(planned.Headline(), func(l human.Line) string { return l.Text })
+		return nil, fmt.Errorf("there is nothing to rehearse. %s", strings.Join(append(why, planned.OwnNotices().Serious().Texts()...), " "))
 	}
 	if planned.File.Len() == 0 {
 		why := lists.Map(planned.Remarks(), func(l human.Line) string { return " " + l.Text })
@@ -87,6 +144,28 @@ func (e *Experiment) makePlan(ctx context.Context, s *source, staying []BigKey) 
 	planned.File.Anchor(s.owners)
 	planned.File.Doubts = lists.Map(s.doubts.Texts(), human.Clean)
 	return planned, nil
+}
+
+// planFile returns the file for the command. That of --plan keeps its doubts, and its names of new nodes.
+func (r *rehearsal) planFile() *rebalance.Plan {
+	if r.e.Plan != nil {
+		return r.e.givenFile()
+	}
+	return r.plan.File
+}
+
+// isRefused reports whether the command will refuse a plan file for its doubts. It judges
+// the moves by bytes, whatever they balance.
+func isRefused(from *source, file *rebalance.Plan) bool {
+	if len(file.Doubts) == 0 {
+		return false
+	}
+	o, err := givenOptions(from, file)
+	if err != nil {
+		return false
+	}
+	judged, err := plan.New(o, from.summary)
+	return err == nil && balance.LeavesUneven(judged)
 }
 
 // Node is a primary before and after the resharding.

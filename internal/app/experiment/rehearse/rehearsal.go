@@ -23,7 +23,6 @@ import (
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/product"
-	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
@@ -39,6 +38,7 @@ type rehearsal struct {
 	from   *source
 	plan   *plan.Report
 	moves  []rebalance.SlotMove
+	local  *localCluster
 	sample *sample
 	spec   *workloads.Spec
 	report *Report
@@ -52,11 +52,6 @@ type rehearsal struct {
 const (
 	usualMemoryBytes = 400e6 // more takes long to write, and the slots can move several times instead
 	freeDivisor      = 4     // the sample may take one part in this many of the free memory, and so may the big keys
-	maxStartNodes    = 8     // a larger cluster is rehearsed with this many nodes,
-	maxAddedNodes    = 4     // and this many new ones
-	assumedRate      = 5_000
-	leastRate        = 1_000  // fewer requests show no p99
-	mostRate         = 50_000 // one machine cannot send and serve many more
 )
 
 // newRehearsal makes the plan and its sample.
@@ -66,6 +61,9 @@ func (e *Experiment) newRehearsal(ctx context.Context, runner *experiment.Runner
 		return nil, err
 	}
 	r := &rehearsal{e: e, runner: runner, from: from, plan: planned, moves: slices.Collect(planned.File.Slots())}
+	if r.local, err = newLocalCluster(from.owners, r.moves); err != nil {
+		return nil, fmt.Errorf("the slots of the source: %w", err)
+	}
 	r.report = r.newReport(staying)
 	if from.ReadingSeconds > 0 {
 		r.timeReading(ctx)
@@ -104,8 +102,14 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 		Source: from.Source, Network: e.Network, Staying: staying, doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
 		BytesAre: "memory, by MEMORY USAGE or the model of RDB files", Started: time.Now(), Tool: buildinfo.Version(),
 	}
-	report.PlanDoubted = len(r.plan.File.Doubts) > 0
-	report.PlanRefused = report.PlanDoubted && balance.LeavesUneven(r.plan)
+	report.BalancedBy = r.plan.BalancedBy
+	report.PlanGiven = e.Plan != nil
+	report.PlanDoubted = len(r.planFile().Doubts) > 0
+	report.PlanRefused = isRefused(from, r.planFile())
+	report.ofPlan = balance.PlanNotices(e.Plan)
+	if len(e.By) > 0 {
+		report.ofPlan = r.plan.OwnNotices().Serious()
+	}
 	if !from.sizesAreMemory() {
 		report.BytesAre = "the sizes that the inputs give"
 	}
@@ -123,8 +127,8 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 	}
 	report.Rehearsal = Setup{
 		Target:   e.target(from),
-		Nodes:    min(max(report.From, 2), maxStartNodes),
-		Added:    min(max(report.To-max(report.From, 2), 0), maxAddedNodes),
+		Nodes:    len(r.local.layout.Nodes),
+		Added:    r.local.added,
 		Replicas: lists.ValueOr(e.Replicas, lists.ValueOr(from.Replicas, 0)),
 	}
 	if !report.isPushed() {
@@ -133,23 +137,8 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 		report.Rehearsal.Replicas = 0
 		report.doubts.Addf(withoutReplicas, "The rehearsal ran without replicas, which %s cannot have, so the real moves may take longer.", report.Rehearsal.Target)
 	}
-	report.Rehearsal.OpsPerSec, report.Rehearsal.RateIs = chooseRate(e.Rate, from.OpsPerSec)
+	report.Rehearsal.OpsPerSec, report.Rehearsal.RateIs = chooseRate(e.Rate, &from.Source)
 	return report
-}
-
-// chooseRate returns the rate of the load, and where it comes from.
-func chooseRate(given float64, own *float64) (rate float64, origin string) {
-	switch {
-	case given > 0:
-		return given, "as given"
-	case own == nil:
-		return assumedRate, "assumed; --rate sets it"
-	case *own < leastRate:
-		return leastRate, "more than the source has, to measure a p99"
-	case *own > mostRate:
-		return mostRate, fmt.Sprintf("the source has %s; --rate sets more", human.Ops(*own))
-	}
-	return math.Round(*own), "as on the source"
 }
 
 // measure rehearses the plan with one method, and adds its row to the report.
@@ -212,6 +201,7 @@ func (r *rehearsal) runSpec(m *mover) (experiment.RunSpec, error) {
 	options := run.Options{
 		System: system.Options{
 			Target: setup.Target, Nodes: setup.Nodes, Replicas: setup.Replicas, Binary: r.e.Binary, ServerArgs: r.e.ServerArgs,
+			Layout:       r.local.layout,
 			SamePriority: true, // servers that yield would move keys more slowly than the real ones
 			Private:      true,
 		},
@@ -225,6 +215,9 @@ func (r *rehearsal) runSpec(m *mover) (experiment.RunSpec, error) {
 	case !r.sameProduct() || r.mayMoveAtomically(): // otherwise the source is configured from outside, as the default is
 		options.System.Control = system.ControlGossip
 	}
+	if options.System.LaunchesStandalone() { // no node could join it
+		options.System.ServerArgs = append([]string{"cluster-enabled yes"}, options.System.ServerArgs...)
+	}
 	if !options.System.Product().Controls || options.System.Control == system.ControlGossip {
 		setup.AddedReplicas = setup.Replicas
 	}
@@ -232,32 +225,13 @@ func (r *rehearsal) runSpec(m *mover) (experiment.RunSpec, error) {
 	folder := methodNames[m.strategy]
 	for i, moves := range append(slices.Collect(slices.Chunk(r.sample.bigMoves, 1)), r.sample.moves) {
 		file := filepath.Join(r.runner.Path(folder), fmt.Sprintf("moves-%d.json", i+1))
-		if err := writePlan(file, localPlan(moves, len(r.from.owners.Nodes), setup.Nodes, setup.Added)); err != nil {
+		if err := writePlan(file, r.local.plan(moves)); err != nil {
 			return experiment.RunSpec{}, err
 		}
 		options.Events = append(options.Events, timeline.Event{At: at, Kind: timeline.Plan, File: file})
 	}
 	r.runner.Progress.Say("rehearsing on %s, %s", setup.Target, methodTitles[folder])
 	return experiment.RunSpec{Options: options, Folder: folder, UntilEvents: true, Mover: m.move}, nil
-}
-
-// localPlan returns moves for the cluster of the rehearsal, whose slots are divided evenly
-// among its nodes. The real cluster has existing nodes, which come first in the moves.
-func localPlan(moves []rebalance.SlotMove, existing, nodes, added int) *rebalance.Plan {
-	before := slot.Even(slot.DefaultCount, make([]slot.Node, nodes))
-	before.Nodes = make([]slot.Node, nodes+added)
-	after := before.Clone()
-	for _, m := range moves {
-		to := m.To % (nodes + added)
-		if added > 0 && m.To >= min(existing, nodes) {
-			to = nodes + m.To%added
-		}
-		if to == before.Owner(m.Slot) {
-			to = (to + 1) % (nodes + added)
-		}
-		after.SetOwner(m.Slot, to)
-	}
-	return rebalance.NewPlan(before, after)
 }
 
 func writePlan(path string, planned *rebalance.Plan) error {
@@ -282,13 +256,13 @@ func (r *rehearsal) finish(ctx context.Context) error {
 	}
 	strategy := r.recommend(ctx.Err() != nil)
 	report.setNotices(ofRuns)
-	file, err := filepath.Abs(r.runner.Path(planFile))
+	file, err := filepath.Abs(r.runner.Path(planFileName))
 	if err != nil {
 		return err
 	}
 	report.setCommands(r.from, file, strategy, r.e.AccessWords)
 	report.Gates = lists.Map(r.e.Gates, report.judge)
-	return errors.Join(writePlan(file, r.plan.File), report.store())
+	return errors.Join(writePlan(file, r.planFile()), report.store())
 }
 
 // recommend marks the method that the command is to use, and returns it. That is atomic

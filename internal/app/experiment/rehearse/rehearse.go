@@ -2,8 +2,8 @@
 //
 //	source ──planning──▶ plan ──sample──▶ workload ──a run for each method──▶ estimate ──▶ Report
 //
-// The plan is the balancer's, and the balancer moves the slots of each run, with its
-// default limits. The command that the report prints therefore does what was measured.
+// The plan is the balancer's or the user's. The balancer moves the slots of each run, with
+// its default limits. The command that the report prints therefore does what was measured.
 //
 // The time of a move has a part for each slot, for each key and for each byte. The
 // sample has the plan's proportions of all three, so one factor scales them. Big keys
@@ -21,11 +21,13 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/keyset"
+	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
@@ -58,6 +60,10 @@ type Experiment struct {
 	From, To int
 	Remove   []string
 	Pin      []slot.Range
+	By       []string
+	CountFor time.Duration
+	// Plan, if not nil, holds the moves to rehearse, in place of those that the fields above would choose.
+	Plan *rebalance.Plan
 
 	NodeTimeout     time.Duration
 	NodeMemoryBytes float64
@@ -82,7 +88,12 @@ func (e *Experiment) Prepare(*run.Runner) (name string, err error) {
 		}
 	}
 	faultIf(len(e.Inputs) == 0, "no source: name a running cluster as redis://HOST:PORT, or its RDB files")
-	faultIf(e.To == 0 && len(e.Remove) == 0, "--to is missing or 0: say how many primaries the cluster is to have, such as --to 4")
+	faultIf(e.To == 0 && len(e.Remove)+len(e.By) == 0 && e.Plan == nil,
+		"--to is missing or 0: say how many primaries the cluster is to have, such as --to 4; or give --by or --plan")
+	if err := new(plan.Options).SetMeasures(e.By); err != nil {
+		faults = append(faults, err)
+	}
+	faultIf(e.CountFor <= 0, "--count-for %s: want a time such as 10s", e.CountFor)
 	faultIf(e.To < 0 || e.To > maxNodes, "--to %d: want 1 to %d", e.To, maxNodes)
 	faultIf(e.From < 0 || e.From > maxNodes, "--from %d: want 1 to %d", e.From, maxNodes)
 	faultIf(e.MaxMemoryBytes != 0 && e.MaxMemoryBytes < minMemoryBytes, "--max-memory: want 100kB or more, with a unit as in 500MB")
@@ -145,7 +156,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 		if err != nil {
 			return nil, err
 		}
-		r.mayReplan = round < maxPlans
+		r.mayReplan = round < maxPlans && e.Plan == nil
 		failure := r.measure(ctx, r.basicStrategy())
 		if len(r.tooBig) > 0 && ctx.Err() == nil {
 			runner.Progress.Say("%s must not move key by key: planning again", r.tooBig[0].Key)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/app"
+	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/openslot"
 	"slotbench/internal/base/lists"
@@ -24,9 +25,9 @@ import (
 
 // The files of a rehearsal, and the version of the report's.
 const (
-	reportFile = "rehearsal.json"
-	planFile   = "plan.json"
-	schema     = 1
+	reportFile   = "rehearsal.json"
+	planFileName = "plan.json"
+	schema       = 1
 )
 
 // Report is what a rehearsal has found. It is also the JSON, and the content of its file.
@@ -57,11 +58,16 @@ type Report struct {
 	NeedsPassword bool     `json:"command_needs_password"` // the source's URL had one, which the command lacks
 	// CLINeedsPassword reports whether the commands in Before and After lack a password.
 	CLINeedsPassword bool `json:"redis_cli_needs_password"`
+	// PlanGiven says that the plan is that of --plan.
+	PlanGiven bool `json:"plan_given,omitempty"`
 	// PlanDoubted says that the plan file has doubts, and PlanRefused that Command will refuse it for them.
 	PlanDoubted bool `json:"plan_has_doubts"`
 	PlanRefused bool `json:"plan_refused"`
 	// Remedies says what may stop Command, and what to do about it. Only Report.JSON sets it.
 	Remedies []string `json:"remedies"`
+
+	// BalancedBy names the measures of Imbalance, here and in EqualShares.
+	BalancedBy []string `json:"balanced_by"`
 
 	Nodes     []Node  `json:"nodes"`
 	Imbalance float64 `json:"max_over_target"` // of the fullest node afterwards
@@ -76,6 +82,7 @@ type Report struct {
 	Gates    []compare.GateResult `json:"gates"`
 
 	doubts notice.List // until the rehearsal is finished
+	ofPlan notice.List // what qualifies the plan, and not its rehearsal
 	dir    string
 }
 
@@ -248,6 +255,9 @@ func read(dir string) (experiment.Report, error) {
 	}
 	if r.Notices == nil { // an older file
 		r.Notices = notice.FromSentences(notice.Warning, slices.Concat(r.Doubts, r.Warnings)...)
+	}
+	if r.BalancedBy == nil { // an older file
+		r.BalancedBy = []string{plan.Bytes.String()}
 	}
 	if r.Started.IsZero() {
 		r.Started, r.Tool = experiment.MadeBy(dir)

@@ -164,16 +164,3 @@ func TestNodesThatLeave(t *testing.T) {
 		t.Errorf("to 5 with an empty fourth node: %+v, %v; want one more", o, err)
 	}
 }
-
-// TestLocalPlanMovesEverySlot tries real layouts that differ from the rehearsal's even one.
-func TestLocalPlanMovesEverySlot(t *testing.T) {
-	for _, c := range []struct{ existing, all, nodes, added int }{{3, 4, 3, 1}, {4, 4, 4, 0}, {40, 60, 8, 4}, {1, 2, 2, 0}} {
-		var moves []rebalance.SlotMove
-		for s := range slot.Slot(1000) {
-			moves = append(moves, rebalance.SlotMove{Slot: 16 * s, To: int(s) % c.all})
-		}
-		if plan := localPlan(moves, c.existing, c.nodes, c.added); plan.Len() != len(moves) || len(plan.Nodes) != c.nodes+c.added {
-			t.Errorf("%+v: %d of %d slots move among %d nodes", c, plan.Len(), len(moves), len(plan.Nodes))
-		}
-	}
-}

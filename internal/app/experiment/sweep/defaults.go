@@ -21,6 +21,18 @@ type defaults struct {
 	Waits int `json:"waits"`
 	// SameNodes gives the points without replicas the cluster that those with replicas get.
 	SameNodes bool `json:"same_nodes"`
+	// FileKeys leaves a workload file all its keys. Without it, files shrink as presets do.
+	FileKeys bool `json:"file_keys"`
+	// RecordedSlots lets local nodes have the slots of a recording. Without it, they have equal ranges.
+	RecordedSlots bool `json:"recorded_slots"`
+}
+
+// keepOlderRules changes the options of a point where the sweep began under other rules than today's.
+func (d defaults) keepOlderRules(o *run.Options) {
+	if !d.FileKeys {
+		versus.ShrinkWorkload(o)
+	}
+	o.IgnoresRecordedSlots = !d.RecordedSlots
 }
 
 // defaultsFor returns the defaults of the sweep that has begun in a folder, or else those of a new one.
@@ -30,7 +42,7 @@ func defaultsFor(folder string) defaults {
 			return stored.Defaults
 		}
 	}
-	return defaults{Waits: DefaultWaits, SameNodes: true}
+	return defaults{Waits: DefaultWaits, SameNodes: true, FileKeys: true, RecordedSlots: true}
 }
 
 // choosePoints sets the points with their options.
@@ -51,8 +63,12 @@ func (e *Experiment) newPoints(besideReplicas bool) (points []*point, err error)
 		if p.Options, err = e.Options(at.system, e.plan.values(at), besideReplicas); err != nil {
 			return nil, app.Usagef("%s: %w", p.Name, err)
 		}
+		e.plan.Defaults.keepOlderRules(&p.Options)
 		points = append(points, p)
 	}
+	all := lists.Map(points, func(p *point) *run.Options { return &p.Options })
+	versus.ShrinkPresets(all)
+	versus.ShareDefaultSlots(all)
 	return points, nil
 }
 

@@ -38,7 +38,7 @@ func (r *Result) Document() *human.Document {
 		doc.Sections = append(doc.Sections, r.section(&r.Curves[i]))
 	}
 	doc.Sections = append(doc.Sections, human.Section{Role: human.Answer, Notes: r.unsentNotes()})
-	doc.Sections = append(doc.Sections, bycommand.Sections("point", r.systems(r.nameOf), r.newFootnotes(), human.Answer)...)
+	doc.Sections = append(doc.Sections, bycommand.Sections("point", r.systems(r.nameOf), r.newFootnotes(), human.Evidence)...)
 	details := r.verdict.Details(repeats)
 	details.Only = human.OffTerminal
 	var others []human.Chart

@@ -35,7 +35,7 @@ type journal struct {
 	TurnMillis   float64   `json:"turn_millis"`             // 0: whole runs
 	Why          string    `json:"why,omitempty"`           // why the turns are longer than usual, or there are none
 	Runs         []int     `json:"runs"`                    // for each point, the number of its complete runs
-	WorkloadKeys int64     `json:"workload_keys,omitempty"` // as in Experiment
+	WorkloadKeys int64     `json:"workload_keys,omitempty"` // of the first point, as in results.Config
 	Defaults     defaults  `json:"defaults"`
 	// Files holds digests of the files that the values or the traffic come from, by their paths.
 	Files map[string]string `json:"files,omitempty"`

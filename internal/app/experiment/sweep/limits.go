@@ -45,7 +45,7 @@ func (p *Point) setLimit(m *compare.Metric, runs assess.Runs, launched bool) {
 	if doubt := runs.Figure(m.Name, 1).Doubt(); doubt != nil {
 		p.doubt = doubt.Cause
 	}
-	timed := m.Unit != compare.Bytes && m.Unit != compare.Share && m.Unit != compare.CPUMicros
+	timed := m.Unit != compare.Bytes && m.Unit != compare.Share && !m.Unit.IsCPUTime()
 	switch {
 	case p.doubt == "" && m.Name == "memory" && !launched:
 		p.doubt = ByHistory

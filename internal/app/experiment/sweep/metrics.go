@@ -20,7 +20,7 @@ func allMetrics() []*assess.Metric {
 // usual returns the metrics that the table has even if all points are alike, the four main ones first.
 func (r *Result) usual() []string {
 	metrics := []string{throughput, p99, migration, skew, threadSkew, dataRate, redirects, pause, duringP99, lostWrites,
-		"iteration.rate", "iteration.p99", "during.iteration.p99"}
+		"iteration.rate", "iteration.p99", iterationCPU, "during.iteration.p99"}
 	if r.dividesLatency() {
 		metrics[1] = outsideP99
 	}

@@ -58,7 +58,7 @@ func (r *Result) publishedSection(media human.Medium) human.Section {
 		notes = append(notes, human.Say("each row covers the whole run, including the migration")...)
 	}
 	const title = "Latency, and the servers' CPU time and memory"
-	return human.Section{Only: media, Role: human.Answer, Title: title, Table: t.WithoutEmpty(), Notes: notes}
+	return human.Section{Only: media, Role: human.Evidence, Title: title, Table: t.WithoutEmpty(), Notes: notes}
 }
 
 func (r *Result) publishedText(p *Point, metric string, marks *footnotes) string {

@@ -20,7 +20,7 @@ import (
 )
 
 // A sweep resumes if the user asks for the same again. That is decided by the command line, in
-// whichever spelling, and by what it refers to: the workload and its files, and the machine's CPUs.
+// whichever spelling, and by what it refers to: the workload and its files, the slots, and the machine's CPUs.
 
 // checkSame returns an error unless the folder's sweep, which has runs, is this one.
 func (s *series) checkSame() error {
@@ -139,6 +139,9 @@ func (p *point) changeSince(stored *results.Config) string {
 	if stored.ServerCPUs != p.setup.Plan.ServerCPUs || stored.ClientCPUs != p.setup.Plan.ClientCPUs {
 		return "other CPUs"
 	}
+	if stored.LayoutDigest != p.setup.Plan.LayoutDigest {
+		return "other slots than those in " + p.layoutSource()
+	}
 	if p.Options.Replays() {
 		return ""
 	}
@@ -148,6 +151,14 @@ func (p *point) changeSince(stored *results.Config) string {
 		return "another version of the workload " + p.setup.Plan.Name
 	}
 	return ""
+}
+
+// layoutSource returns the file that the point's slots come from.
+func (p *point) layoutSource() string {
+	if system := &p.Options.System; system.Layout != nil {
+		return system.Topology
+	}
+	return p.setup.Workload
 }
 
 // loadOf returns the JSON of a workload without its prose, and without the prefix that a run chooses.

@@ -102,11 +102,14 @@ func (s Setting) Flag(value string) string {
 
 // number returns what a value stands for as a duration, a count or a size, or NaN.
 // The setting's values are read as durations only if all of them can be, so that 1m
-// is a minute beside 30s, and a million beside 100k.
+// is a minute beside 30s, and a million beside 100k. Likewise, 100it is a number only beside other iterations.
 func (s Setting) number(value string) float64 {
 	if !slices.ContainsFunc(s.Values, isNoDuration) {
 		d, _ := time.ParseDuration(value)
 		return d.Seconds()
+	}
+	if !slices.ContainsFunc(s.Values, countsNoIterations) {
+		value, _ = workloads.CutIterations(value)
 	}
 	if n, err := workloads.ParseNumber(value); err == nil && !math.IsInf(n, 0) {
 		return n
@@ -115,6 +118,11 @@ func (s Setting) number(value string) float64 {
 		return n
 	}
 	return math.NaN()
+}
+
+func countsNoIterations(value string) bool {
+	_, found := workloads.CutIterations(value)
+	return !found
 }
 
 func isNoDuration(value string) bool {

@@ -36,3 +36,15 @@ func TestAParameterWithoutItsColonStaysAValue(t *testing.T) {
 		t.Errorf("got %q, %v", s.Values, err)
 	}
 }
+
+func TestIterationsAreNumbersOnlyBesideEachOther(t *testing.T) {
+	for text, want := range map[string][]float64{
+		"rate=300it,1kit,100it/s": {100, 300, 1000},
+		"rate=300it,100":          nil,
+		"workload=audit,credit":   nil,
+	} {
+		if s, err := ParseSetting(text); err != nil || !slices.Equal(s.numbers(), want) {
+			t.Errorf("%s: %v, %v", text, s.numbers(), err)
+		}
+	}
+}

@@ -65,8 +65,6 @@ type Experiment struct {
 	Rounds  int
 	Turn    *time.Duration  // nil: DefaultTurn, or whatever suits the points; 0: whole runs
 	Primary *compare.Metric // nil: throughput of closed loops, p99 of open ones
-	// WorkloadKeys is the number of keys that the workload has, if a default has reduced it; otherwise 0.
-	WorkloadKeys int64
 	// Parse returns the sweep that a stored command line describes, without preparing it.
 	Parse func(command []string) (*Experiment, error)
 
@@ -109,7 +107,7 @@ func (e *Experiment) Prepare(runner *run.Runner) (name string, err error) {
 		return "", err
 	}
 	e.plan.Files = e.fileDigests()
-	e.plan.WorkloadKeys = e.WorkloadKeys
+	e.plan.WorkloadKeys = e.points[0].setup.Plan.WorkloadKeys
 	e.plan.Identity, err = e.identity()
 	return "sweep-" + e.Varied[0].Name, err
 }

@@ -98,7 +98,9 @@ type Options struct {
 
 // defaultMetrics lists the metrics that are followed if the runs have them. Every
 // further one makes a change in the others a little harder to prove.
-var defaultMetrics = []string{"p99", "throughput", "capacity", "p50", "p99.9", "delivery.p99", "cpu", "memory", "hits", "migration", "pause"}
+var defaultMetrics = []string{
+	"p99", "throughput", "capacity", "p50", "p99.9", "delivery.p99", "iteration.p99", "iteration.cpu", "cpu", "memory", "hits", "migration", "pause",
+}
 
 // Analyse returns the history of at least one run.
 func Analyse(stored Stored, o Options) *History {

@@ -21,7 +21,7 @@ import (
 const UserText = "=1+<u>|*x*"
 
 // maxSummaryColumns keeps a summary readable in a spreadsheet.
-const maxSummaryColumns = 95
+const maxSummaryColumns = 97
 
 var (
 	columnName = regexp.MustCompile(`^[a-z][a-z0-9]*(_[a-z0-9]+)*$`)

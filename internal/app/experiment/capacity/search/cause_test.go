@@ -39,6 +39,8 @@ func TestWhatLimitedACapacity(t *testing.T) {
 		"busy connections":      {results.CapacityTrial{RatePerSec: 480, ServiceP50US: 101e3, ServiceMeanUS: 101e3}, results.LimitedByConnections},
 		"a queue at the server": {results.CapacityTrial{RatePerSec: 320, ServiceP50US: 160e3, ServiceMeanUS: 160e3}, ""},
 		"a slow tail":           {results.CapacityTrial{RatePerSec: 220, ServiceP50US: 100e3, ServiceMeanUS: 110e3}, ""},
+		"held connections":      {results.CapacityTrial{RatePerSec: 220, HeldConnections: true}, results.LimitedByConnections},
+		"pipelined steps":       {results.CapacityTrial{RatePerSec: 480, ServiceP50US: 101e3, ServiceMeanUS: 101e3, RequestsPerStep: 10}, ""},
 		"errors":                {results.CapacityTrial{RatePerSec: 220, TooManyErrors: true}, results.LimitedByErrors},
 	} {
 		c := &results.Capacity{

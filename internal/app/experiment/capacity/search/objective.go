@@ -39,21 +39,41 @@ var gateMetrics = gate.Table(lists.Map(metricNames(), func(name string) gate.Met
 // maxObjective is the largest limit that an objective may set.
 const maxObjective = time.Minute
 
-// ParseObjectives parses objectives such as "p99<2ms", separated by commas.
-func ParseObjectives(text string) ([]Objective, error) {
-	var all []Objective
+// ParseObjectives parses objectives such as "p99<2ms" and "outcome.aborted<5%", separated by commas.
+func ParseObjectives(text string) (latencies []Objective, outcomes []OutcomeLimit, err error) {
 	for part := range strings.SplitSeq(text, ",") {
-		g, err := gateMetrics.Parse(part)
+		if isOfOutcome(part) {
+			limit, err := parseOutcomeLimit(part)
+			if err != nil {
+				return nil, nil, err
+			}
+			outcomes = append(outcomes, limit)
+			continue
+		}
+		objective, err := parseObjective(part)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		nanos := math.Round(g.Limit * 1e3)
-		if nanos <= 0 || nanos > float64(maxObjective) {
-			return nil, fmt.Errorf("%q: want a limit above 0 and at most %s", part, maxObjective)
-		}
-		all = append(all, Objective{g.Metric, time.Duration(nanos), !g.Strict})
+		latencies = append(latencies, objective)
 	}
-	return all, nil
+	return latencies, outcomes, nil
+}
+
+func parseObjective(text string) (Objective, error) {
+	g, err := gateMetrics.Parse(text)
+	if err != nil {
+		return Objective{}, err
+	}
+	nanos := math.Round(g.Limit * 1e3)
+	if nanos <= 0 || nanos > float64(maxObjective) {
+		return Objective{}, fmt.Errorf("%q: want a limit above 0 and at most %s", text, maxObjective)
+	}
+	return Objective{g.Metric, time.Duration(nanos), !g.Strict}, nil
+}
+
+// objectiveText returns all objectives in the form that ParseObjectives accepts.
+func (p *Plan) objectiveText() string {
+	return strings.Join(append(lists.Map(p.Objectives, Objective.String), lists.Map(p.Outcomes, OutcomeLimit.String)...), ",")
 }
 
 // IsOfIterations reports whether the objective limits the duration of iterations.
@@ -109,6 +129,7 @@ func (p *Plan) gatesAt(perSec float64, trials []results.CapacityTrial, during bo
 		return cmp.Compare(math.Abs(a.RatePerSec-perSec), math.Abs(b.RatePerSec-perSec))
 	})
 	all := lists.Map(p.Objectives, func(o Objective) gate.Result { return o.judge(o.Times(nearest)) })
+	all = append(all, lists.Map(p.Outcomes, func(l OutcomeLimit) gate.Result { return l.judge(nearest.Outcomes) })...)
 	if !nearest.Passed && gate.Worst(all) == gate.Held { // the trial failed for another reason
 		return lists.Map(all, func(r gate.Result) gate.Result { return gate.Overrule(r, nearest.Why) })
 	}
@@ -119,7 +140,7 @@ func (p *Plan) gatesAt(perSec float64, trials []results.CapacityTrial, during bo
 // exceed their allowed share. A short trial holds too few requests to show a share.
 const errorDeviations = 3
 
-// judge returns the reason why a trial fails, or "" if it meets the objectives. A
+// judge returns the reason why a trial fails, or "" if it meets the objectives for its latency. A
 // trial also fails because of requests that were not sent, because of a queue that
 // keeps growing, and because of errors, which the second result reports.
 func (p *Plan) judge(r *results.Result) (why string, byErrors bool) {

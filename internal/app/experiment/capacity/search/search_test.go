@@ -17,12 +17,12 @@ import (
 )
 
 func TestParseObjectives(t *testing.T) {
-	got, err := ParseObjectives("p99<2ms, max <= 1s")
+	got, _, err := ParseObjectives("p99<2ms, max <= 1s")
 	if err != nil || !slices.Equal(got, []Objective{{"p99", 2 * time.Millisecond, false}, {"max", time.Second, true}}) {
 		t.Errorf("%v, %v", got, err)
 	}
 	for _, text := range []string{"", "p99", "p99>2ms", "p98<2ms", "p99<2", "p99<-2ms", "p99<2h", "p99<2ms,"} {
-		if got, err := ParseObjectives(text); err == nil {
+		if got, _, err := ParseObjectives(text); err == nil {
 			t.Errorf("ParseObjectives(%q) = %v; want an error", text, got)
 		}
 	}
@@ -31,7 +31,7 @@ func TestParseObjectives(t *testing.T) {
 func FuzzParseObjectives(f *testing.F) {
 	f.Add("p99<2ms,max<=1s")
 	f.Fuzz(func(t *testing.T, text string) {
-		all, err := ParseObjectives(text)
+		all, _, err := ParseObjectives(text)
 		for _, o := range all {
 			if !slices.Contains(assess.Quantiles, o.Metric) || o.Limit <= 0 || o.Limit > maxObjective || err != nil {
 				t.Errorf("%q: %v, %v", text, all, err)
