@@ -111,7 +111,8 @@ func TestLineOnTwoServers(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	own, other := peer.Start(t), peer.Start(t)
 	line := "redis-benchmark -u redis://" + own + " -c 1 -n 20 -q -t set,get -- --runs 1 --vs " + other
-	const table = `(?m)^\| throughput .*\n.*\n(\| [GS]ET .*/s.*/s.*%.*cannot tell.*\n){2}\n`
+	// One pause can make a run of 20 requests ten times as long, and such a change is shown as a factor.
+	const table = `(?m)^\| throughput .*\n.*\n(\| [GS]ET .*/s.*/s.*[%×].*cannot tell.*\n){2}\n`
 	expectOutput(t, line+" --out s --format markdown --gate throughput>-5%", exitGate, table, "--runs 10")
 	expectOutput(t, "report s --format markdown", exitOK, table)
 	expectOutput(t, "report s --format csv-summary", exitOK, `^time,target,product,version,workload,(.*\n){5}$`)
