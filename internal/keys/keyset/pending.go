@@ -27,7 +27,7 @@ const (
 // mayHavePending reports whether a key is a stream whose size may need that correction.
 func (n *nodeScan) mayHavePending(k *liveKey) bool {
 	isMeasured := k.HasBytes && k.refused == "" && !n.o.Like.asReported
-	return n.miscountsPending && k.Kind == rdb.Stream && k.Bytes >= leastPendingStreamBytes && isMeasured
+	return n.miscountsStreams && k.Kind == rdb.Stream && k.Bytes >= leastPendingStreamBytes && isMeasured
 }
 
 // correctPending corrects the streams among the large keys.

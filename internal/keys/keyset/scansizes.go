@@ -39,7 +39,15 @@ func MeanEntryBytes(info serverinfo.Info) float64 {
 
 // isMiscounted reports whether a key's size comes from a MEMORY USAGE that needs a correction.
 func (n *nodeScan) isMiscounted(k *liveKey) bool {
-	return n.isModelled && !n.o.Like.asReported && n.estimator.Miscounts(k.Kind) && k.HasBytes && k.refused == ""
+	return n.miscounts(k.Kind) && !n.o.Like.asReported && k.HasBytes && k.refused == ""
+}
+
+// miscounts reports whether the server's MEMORY USAGE of a type needs a correction.
+func (n *nodeScan) miscounts(kind rdb.Kind) bool {
+	if kind == rdb.Stream {
+		return n.miscountsStreams
+	}
+	return n.isModelled && n.estimator.Miscounts(kind)
 }
 
 // RoughShare is the most by which the size of a key with Key.Rough is off. MEMORY USAGE does not see
@@ -51,7 +59,7 @@ const leastRoughBytes = 8 << 10
 
 // isRough reports whether a key gets Key.Rough. A server that counts pending entries exactly also sizes all collections exactly.
 func (n *nodeScan) isRough(k *liveKey) bool {
-	return n.miscountsPending && k.Kind.MayBeRough() && k.HasBytes && k.Bytes >= leastRoughBytes
+	return n.miscountsStreams && k.Kind.MayBeRough() && k.HasBytes && k.Bytes >= leastRoughBytes
 }
 
 // showsOtherAllocator reports whether a key proves that the server rounds otherwise than the model.

@@ -112,13 +112,19 @@ func (in *input) isBuiltIn() bool {
 	return first.Base > 0 && first.Clients+first.Scripts+first.Lua+first.Fragmentation == 0
 }
 
-// scanner returns the model of the first server that was scanned, or nil unless that is Redis or Valkey.
+// scanner returns the model whose errors the first scanned server has in MEMORY USAGE, or nil if there is none.
 func (s *sums) scanner() *rdb.Estimator {
 	in := lists.Find(s.Read, func(in *input) bool { return in.Scanned.Version != "" })
-	if in == nil || s.Measured == 0 || in.OtherProduct != "" || in.isBuiltIn() {
+	switch {
+	case in == nil || s.Measured == 0 || in.isBuiltIn():
+		return nil
+	case in.OtherProduct == "":
+		return rdb.NewEstimator(in.server(), false)
+	case product.Named(in.OtherProduct).MiscountsStreams:
+		return rdb.NewEstimator(rdb.Info{}, false) // Redis 7.0, which miscounts no other type
+	default:
 		return nil
 	}
-	return rdb.NewEstimator(in.server(), false)
 }
 
 // markUncorrected marks a file with collections whose correction needs more than it tells. Since Redis

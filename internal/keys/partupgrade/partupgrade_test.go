@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"slotbench/internal/keys/partfile"
+	"slotbench/internal/redis/rdb"
 )
 
 // The tests of cmd/analyze compare converted files with the keys from which they were made.
@@ -59,6 +60,25 @@ func TestEachServerGetsItsOwnEntries(t *testing.T) {
 		if got.TableBytes != c.want || got.Bytes[0]+got.Bytes[1] != 1000+c.want || got.Lines != 10 {
 			t.Errorf("%s: got %s, want %d bytes more", name, f.Sums, c.want)
 		}
+	}
+}
+
+// A new scan corrects the streams of Dragonfly, so a baseline that kept their sizes would hide a growth.
+func TestStreamsOfDragonflyAreCorrected(t *testing.T) {
+	text := `{"read":[{"scanned_server":{"product":"Redis","version":"7.4.0"},"other_product":"dragonfly"}],` +
+		`"keys":[20],"bytes":[15040],"bytes_told":true,"measured_keys":20,` +
+		`"types":[{"type":"stream","keys":10,"bytes":7520},{"type":"set","keys":10,"bytes":7520}]}`
+	f := &partfile.File{Version: 1, Sums: json.RawMessage(text)}
+	if err := ToCurrent(f); err != nil {
+		t.Fatal(err)
+	}
+	var got sums
+	if err := partfile.Decode(f.Sums, &got); err != nil {
+		t.Fatal(err)
+	}
+	const withEntries = 7520 + 10*14
+	if got.Types[0].Bytes != withEntries-10*rdb.StreamExcessBytes || got.Types[1].Bytes != withEntries || got.Uncorrected {
+		t.Errorf("want only the streams corrected: %s", f.Sums)
 	}
 }
 

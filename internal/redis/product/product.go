@@ -112,8 +112,9 @@ type Product struct {
 	// KeyOverheadBytes is a key's entry in its table, which MEMORY USAGE leaves out and its statistics
 	// of slots include. Both leave out FreeTableBytes, a key's mean share of the table's free room.
 	KeyOverheadBytes, FreeTableBytes uint64
-	// MiscountsPending says that MEMORY USAGE of an Unmodelled product counts the pending entries of streams as Redis 7 does.
-	MiscountsPending bool
+	// MiscountsStreams says that MEMORY USAGE of an Unmodelled product counts the radix trees of streams,
+	// including those of their pending entries, as Redis 7 does.
+	MiscountsStreams bool
 	// ResetsStreamsBefore is the first release in which a stream keeps its entries-added when it is
 	// saved and loaded, whatever the settings, as major and minor version; nil: all do.
 	ResetsStreamsBefore []int
@@ -164,7 +165,7 @@ var All = []Product{
 		CacheMode: true, Unmodelled: true, MaxTTL: (1<<28 - 1) * time.Second, KeysByThread: true,
 		KeyOverheadBytes: 36, FreeTableBytes: 14, // together 42 to 71 bytes for 30,000 to 112,000 keys, with or without TTLs
 		ScalesTimes: true, StaleTime: true, TimesWaiting: true, TimesScripts: true, NoSubcommands: true, OwnSettings: true,
-		DflyCluster: true, ResetsStreamsBefore: []int{1, 31}, MiscountsPending: true,
+		DflyCluster: true, ResetsStreamsBefore: []int{1, 31}, MiscountsStreams: true,
 	},
 	{Name: "kvrocks", Title: "Kvrocks", CountsKeysOnDemand: true, OnDisk: true, OwnMigration: "CLUSTERX MIGRATE"},
 	{Name: "garnet", Title: "Garnet", Lacks: []string{"PSYNC"}},
