@@ -38,6 +38,13 @@ func TestTheKeysAddUpToUsedMemory(t *testing.T) {
 			for i = 1, %[2]d / 10 do r('XREADGROUP', 'GROUP', g, 'w' .. i %% 3, 'COUNT', 10, 'STREAMS', 'jobs:' .. q, '>') end
 		end
 	end`
+	const inboxes = `for i = 1, 4000 do
+		for j = 1, 3 do r('XADD', 'inbox:' .. i, (1700000000000 + 70000 * j) .. '-0', 'from', j) end
+		r('XGROUP', 'CREATE', 'inbox:' .. i, 'mail', 0)
+		%s
+	end`
+	const read = "r('XREADGROUP', 'GROUP', 'mail', 'w', 'COUNT', 2, 'STREAMS', 'inbox:' .. i, '>')"
+	const join = "for j = 1, 8 do r('XGROUP', 'CREATECONSUMER', 'inbox:' .. i, 'mail', 'w' .. j) end"
 	for _, c := range []struct {
 		name, fill string
 		reload     bool
@@ -53,6 +60,9 @@ func TestTheKeysAddUpToUsedMemory(t *testing.T) {
 		{"a queue that nobody acknowledges", fmt.Sprintf(pending, 2, 15000, 1), false, 0.1},
 		{"a queue with five groups", fmt.Sprintf(pending, 1, 5000, 5), false, 0.1},
 		{"many such queues", fmt.Sprintf(pending, 300, 100, 1), false, 0.1},
+		{"short streams with pending entries", fmt.Sprintf(inboxes, read), false, 0.1},
+		{"the same after a reload", fmt.Sprintf(inboxes, read), true, 0.2}, // Valkey reports a group with a consumer 134 bytes too small
+		{"short streams with idle consumers", fmt.Sprintf(inboxes, join), false, 0.1},
 	} {
 		for _, server := range peer.Servers {
 			t.Run(c.name+" on "+server.Name, func(t *testing.T) {
@@ -334,6 +344,17 @@ func TestDiffLeavesIdleStreamsAlone(t *testing.T) {
 		t.Errorf("the keys that grew are %+v, want the stream", r.Keys)
 	}
 	s.lua("assert(r('OBJECT', 'IDLETIME', 'log') >= 86400, 'the stream was used')")
+}
+
+func TestAScanSparesShortStreamsWithoutGroups(t *testing.T) {
+	testkit.Long(t)
+	s := dialServer(t, peer.Redis7.Start(t))
+	s.lua(`for i = 1, 2000 do r('XADD', 'log:' .. i, '*', 'event', 'opened') end
+		for i = 1, 1000 do r('RESTORE', 'log:' .. i, 0, r('DUMP', 'log:' .. i), 'REPLACE') end`)
+	expect(t, []string{"keys", s.url}, "!#streams_unasked")
+	if stats := s.Text("INFO", "commandstats"); strings.Contains(stats, "xinfo") {
+		t.Errorf("the scan has used the streams: %s", stats)
+	}
 }
 
 // MEMORY USAGE gives these sets about a tenth less than they take.

@@ -30,9 +30,6 @@ func (n *nodeScan) finishLarge(ctx context.Context, client redisclient.Client) e
 	if len(n.large) > 0 {
 		server = readFootprint(ctx, client)
 	}
-	if err := n.correctPending(ctx); err != nil {
-		return err
-	}
 	n.leaveOutRoom(server)
 	unexplained := func() float64 {
 		if !n.readsAll(server) {
@@ -58,14 +55,6 @@ func (n *nodeScan) finishLarge(ctx context.Context, client redisclient.Client) e
 		}
 	}
 	return n.describeLargest(ctx)
-}
-
-// resizeLarge keeps the sum of all sizes right while change gives one of the large keys another size.
-func (n *nodeScan) resizeLarge(k *liveKey, change func()) {
-	before, _ := n.corrected(k)
-	change()
-	after, _ := n.corrected(k)
-	n.bytes = n.bytes - before + after
 }
 
 // leaveOutRoom decides how much room the streams have. The keys that a filter has left out are not

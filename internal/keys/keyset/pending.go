@@ -1,55 +1,63 @@
 package keyset
 
-// MEMORY USAGE is far off for the pending entries of streams (rdb/pending.go), and a queue whose
-// consumers do not acknowledge consists of little else. So a scan reads them, and corrects the size.
+// MEMORY USAGE is far off for the consumer groups of streams and their pending entries (rdb/pending.go). A short
+// stream, or a queue whose consumers do not acknowledge, consists of little else. So a scan reads them, and corrects the size.
 // A stream that it may not ask keeps its size, and counts in Sizing.UnaskedBytes.
 
 import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/redisclient"
 )
 
-const (
-	// leastPendingStreamBytes leaves out the streams that have at most a handful of pending entries.
-	leastPendingStreamBytes = 8 << 10
-	// pendingAtOnce is the number of pending entries in one pipeline, and of streams.
-	pendingAtOnce = 1000
-)
+// pendingAtOnce is the number of pending entries in one pipeline.
+const pendingAtOnce = 1000
 
-// mayHavePending reports whether a key is a stream whose size may need that correction.
-func (n *nodeScan) mayHavePending(k *liveKey) bool {
-	isMeasured := k.HasBytes && k.refused == "" && !n.o.Like.asReported
-	return n.miscountsStreams && k.Kind == rdb.Stream && k.Bytes >= leastPendingStreamBytes && isMeasured
-}
+// needsGroups reports whether a key is a stream whose size needs that correction.
+func (n *nodeScan) needsGroups(k *liveKey) bool { return k.Kind == rdb.Stream && n.isMiscounted(k) }
 
-// correctPending corrects the streams among the large keys.
-func (n *nodeScan) correctPending(ctx context.Context) error {
-	streams := pick(n.large, n.mayHavePending)
+// readGroups counts the pending entries of the streams among some keys, and corrects their sizes.
+func (s *scanner) readGroups(ctx context.Context, keys []liveKey) error {
+	streams := pick(keys, func(k *liveKey) bool { return s.needsGroups(k) || (k.Kind == rdb.Stream && s.o.Encodings) })
+	var asked []*liveKey
 	for _, k := range streams {
-		k.Unasked = true
-	}
-	asked := lists.Where(streams, func(k *liveKey) bool {
-		return n.mayTouch(k) || k.counted // reading its length has touched it already
-	})
-	if len(asked) > 0 {
-		n.warnOfTouch("the consumer groups of large streams")
-	}
-	return n.inEachDB(asked, func(client redisclient.Client, keys []*liveKey) error {
-		for some := range slices.Chunk(keys, pendingAtOnce) {
-			if err := n.correctStreams(ctx, client, some); err != nil {
-				return err
-			}
+		switch {
+		case s.touches && s.isModelled && s.needsGroups(k) && s.estimator.LacksGroups(k.usage()):
+		case !s.noGroups && (s.mayTouch(k) || k.counted): // reading its length has touched it already
+			asked = append(asked, k)
+		default:
+			k.Unasked = s.needsGroups(k)
 		}
+	}
+	if len(asked) == 0 {
 		return nil
-	})
+	}
+	s.warnOfTouch("the consumer groups of streams")
+	groups, err := s.listGroups(ctx, asked)
+	if err != nil {
+		return err
+	}
+	if err := s.readPending(ctx, lists.Where(groups, func(g *pendingGroup) bool { return g.Total > 0 })); err != nil {
+		return err
+	}
+	ofStream := map[*liveKey][]*rdb.PendingList{}
+	for _, g := range groups {
+		ofStream[g.stream] = append(ofStream[g.stream], &g.PendingList)
+	}
+	for k, pending := range ofStream {
+		if !k.Unasked {
+			k.groups = s.estimator.Groups(pending)
+			k.takeExcess()
+		}
+	}
+	return nil
 }
 
 // pendingGroup is a consumer group whose pending entries are being read.
@@ -60,48 +68,49 @@ type pendingGroup struct {
 	from   string // the id with which the next reply begins; "" after the last one
 }
 
-// correctStreams corrects some streams of one database.
-func (n *nodeScan) correctStreams(ctx context.Context, client redisclient.Client, keys []*liveKey) error {
-	groups, err := readPendingGroups(ctx, client, keys)
-	if err == nil && n.estimator.NeedsPendingIDs() {
-		err = readPending(ctx, client, groups)
-	}
-	if err != nil {
-		return err
-	}
-	ofStream := map[*liveKey][]*rdb.PendingList{}
-	for _, g := range groups {
-		ofStream[g.stream] = append(ofStream[g.stream], &g.PendingList)
-	}
-	for k, pending := range ofStream {
-		if !k.Unasked {
-			n.resizeLarge(k, func() { k.takeExcess(n.estimator.PendingExcess(pending)) })
-		}
-	}
-	return nil
-}
-
-// readPendingGroups returns the groups of some streams that have pending entries.
-func readPendingGroups(ctx context.Context, client redisclient.Client, keys []*liveKey) (groups []*pendingGroup, err error) {
+// listGroups sets Key.Pending of some streams, and returns the groups of those whose sizes need them.
+func (s *scanner) listGroups(ctx context.Context, keys []*liveKey) (groups []*pendingGroup, err error) {
 	var batch redisclient.Batch
 	replies := lists.Map(keys, func(k *liveKey) *redisclient.Reply { return batch.Add("XINFO", "GROUPS", k.name) })
-	if err := client.Send(ctx, batch); err != nil {
+	if err := s.client.Send(ctx, batch); err != nil {
 		return nil, err
 	}
 	for i, k := range keys {
 		all, refusal := replies[i].Slice()
-		k.Unasked = refusal != nil
+		s.noGroups = s.noGroups || isDenied(refusal)
+		k.Pending = lists.SumOf(all, func(fields any) uint64 { return numberIn(fields, "pending") })
+		if !s.needsGroups(k) {
+			continue
+		}
+		k.Unasked = isRefusal(refusal)
 		for _, fields := range all {
-			if total := numberIn(fields, "pending"); total > 0 {
-				groups = append(groups, &pendingGroup{PendingList: rdb.PendingList{Total: total}, stream: k, name: fieldIn(fields, "name"), from: "-"})
-			}
+			list := rdb.PendingList{Total: numberIn(fields, "pending"), Consumers: numberIn(fields, "consumers")}
+			groups = append(groups, &pendingGroup{PendingList: list, stream: k, name: fieldIn(fields, "name"), from: "-"})
 		}
 	}
 	return groups, nil
 }
 
-// readPending reads the pending entries of some groups, up to ExactElements of each.
-func readPending(ctx context.Context, client redisclient.Client, groups []*pendingGroup) error {
+// isDenied reports whether the server will refuse a command for every key.
+func isDenied(err error) bool {
+	text, _ := redisclient.ErrorReply(err)
+	return redisclient.HasCode(err, "NOPERM") || product.MeansNoCommand(text)
+}
+
+// isRefusal reports whether an error about a stream hides its groups. It does not if the stream or the group
+// was deleted meanwhile, or if the key was only guessed to be a stream.
+func isRefusal(err error) bool {
+	text, _ := redisclient.ErrorReply(err)
+	isGone := redisclient.HasCode(err, "WRONGTYPE") || redisclient.HasCode(err, "NOGROUP") || strings.HasPrefix(text, "ERR no such key")
+	return err != nil && !isGone
+}
+
+// readPending reads the first pending entries of some groups.
+func (s *scanner) readPending(ctx context.Context, groups []*pendingGroup) error {
+	most := uint64(pendingAtOnce)
+	if s.estimator.OverstatesPending() {
+		most = ExactElements
+	}
 	for len(groups) > 0 {
 		var batch redisclient.Batch
 		for entries := uint64(0); len(batch) < len(groups) && entries < pendingAtOnce; {
@@ -109,11 +118,11 @@ func readPending(ctx context.Context, client redisclient.Client, groups []*pendi
 			batch.Add("XPENDING", g.stream.name, g.name, g.from, "+", pendingAtOnce)
 			entries += g.Total
 		}
-		if err := client.Send(ctx, batch); err != nil {
+		if err := s.client.Send(ctx, batch); err != nil {
 			return err
 		}
 		for i, reply := range batch {
-			groups[i].addPage(reply)
+			groups[i].addPage(reply, most)
 		}
 		unfinished := lists.Where(groups[:len(batch)], func(g *pendingGroup) bool { return g.from != "" })
 		groups = append(unfinished, groups[len(batch):]...)
@@ -121,10 +130,10 @@ func readPending(ctx context.Context, client redisclient.Client, groups []*pendi
 	return nil
 }
 
-// addPage adds a reply to XPENDING.
-func (g *pendingGroup) addPage(reply *redisclient.Reply) {
+// addPage adds a reply to XPENDING. The reading ends once the group has this many entries.
+func (g *pendingGroup) addPage(reply *redisclient.Reply, most uint64) {
 	entries, refusal := reply.Slice()
-	g.stream.Unasked = g.stream.Unasked || refusal != nil
+	g.stream.Unasked = g.stream.Unasked || isRefusal(refusal)
 	before := g.Len()
 	for _, entry := range entries {
 		if parts := words(nil, entry); len(parts) >= 2 {
@@ -133,7 +142,7 @@ func (g *pendingGroup) addPage(reply *redisclient.Reply) {
 			g.from = fmt.Sprintf("%d-%d", millis, sequence+1) // Redis before 6.2 has no exclusive ranges
 		}
 	}
-	if g.Len()-before < pendingAtOnce || g.Len() >= ExactElements {
+	if g.Len()-before < pendingAtOnce || g.Len() >= most {
 		g.from = ""
 	}
 }
@@ -150,9 +159,8 @@ func binaryStreamID(millis, sequence uint64) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, millis), sequence)
 }
 
-// takeExcess takes the excess of its pending entries from a stream's size. They may have
+// takeExcess takes the excess of its groups from a stream's size. Their pending entries may have
 // become more since it was measured, so the result has a lower bound.
-func (k *liveKey) takeExcess(excess float64) {
-	k.pendingExcess = excess
-	k.Bytes = uint64(max(float64(k.Bytes)-excess, (1-rdb.MostPendingShare)*float64(k.Bytes)))
+func (k *liveKey) takeExcess() {
+	k.Bytes = uint64(max(float64(k.Bytes)-k.groups.Excess, (1-rdb.MostPendingShare)*float64(k.Bytes)))
 }

@@ -69,7 +69,10 @@ func (n *nodeScan) showsOtherAllocator(k *liveKey) bool {
 }
 
 func (k *liveKey) usage() *rdb.Usage {
-	return &rdb.Usage{Bytes: k.Bytes, NameBytes: len(k.name), Expires: k.Expires(), Kind: k.Kind, Elements: k.Elements, IsTable: k.isTable}
+	return &rdb.Usage{
+		Bytes: k.Bytes, NameBytes: len(k.name), Expires: k.Expires(), Kind: k.Kind,
+		Elements: k.Elements, IsTable: k.isTable, GroupBytes: uint64(k.groups.Bytes),
+	}
 }
 
 // corrected returns the memory of a key without its table entries, and the room in it if it is a stream.

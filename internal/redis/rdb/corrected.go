@@ -36,6 +36,8 @@ type Usage struct {
 	Kind      Kind
 	Elements  uint64 // 0 if that is unknown
 	IsTable   bool   // the encoding is hashtable or skiplist
+	// GroupBytes is the part of a stream's Bytes for its consumer groups, as in GroupSizes.
+	GroupBytes uint64
 }
 
 // head returns the memory of the key's object, and the rest of the reported bytes.
@@ -80,7 +82,7 @@ func (e *Estimator) Corrected(u *Usage) (bytes, roomBytes uint64) {
 	head, value := m.head(u)
 	switch {
 	case u.Kind == Stream && m.compact:
-		value, roomBytes = m.correctedStream(value, u.Elements)
+		value, roomBytes = m.correctedStream(value, u)
 	case u.Kind == Stream && value > streamBytes+2*reportedRadixNode:
 		value -= StreamExcessBytes
 	case u.IsTable && u.Elements > 0:
@@ -103,19 +105,23 @@ func (m *model) correctedTable(u *Usage, value uint64) uint64 {
 	return m.table(u.Elements, 0, true) + content
 }
 
-func (m *model) correctedStream(value, entries uint64) (bytes, roomBytes uint64) {
+func (m *model) correctedStream(value uint64, u *Usage) (bytes, roomBytes uint64) {
 	const fixedBytes = reportedStream + reportedNode
 	if value <= fixedBytes { // it has no node
 		return value, 0
 	}
-	content := value - fixedBytes
-	nodes := max((entries+streamNodeEntries-1)/streamNodeEntries, content/StreamNodeBytes+1)
+	if u.GroupBytes > 0 && u.Elements == 0 { // it has only groups, unless the server refuses XLEN
+		return value, 0
+	}
+	groupBytes := min(u.GroupBytes, value-fixedBytes)
+	content := value - fixedBytes - groupBytes
+	nodes := max((u.Elements+streamNodeEntries-1)/streamNodeEntries, content/StreamNodeBytes+1)
 	last := m.allocated(content)
 	if nodes > 1 { // the last node is half full on average
 		last = content / (2*nodes - 1)
 		value += content / meanRoundingDivisor
 	} else {
-		value = fixedBytes + last
+		value = fixedBytes + groupBytes + last
 	}
 	roomBytes = StreamNodeBytes - min(last, StreamNodeBytes)
 	return value + roomBytes, roomBytes

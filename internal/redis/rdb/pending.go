@@ -2,7 +2,8 @@ package rdb
 
 // A pending entry of a stream is in the radix trees of its group and of its consumer. Before Redis 8.6,
 // MEMORY USAGE counts 244 bytes for each node of these, and so up to seven times the entry's memory.
-// The number of nodes depends on how close the ids are, so the correction needs the ids.
+// The number of nodes depends on how close the ids are, so the correction needs the ids. A tree
+// without ids has one node, so groups and consumers count too much even if nothing is pending.
 
 // MostReportedPendingBytes is the most that MEMORY USAGE counts for a pending entry.
 const MostReportedPendingBytes = 1040
@@ -12,7 +13,8 @@ const MostPendingShare = 0.87
 
 // PendingList holds the pending entries of one consumer group, or the first of them.
 type PendingList struct {
-	Total uint64 // the number of all of them
+	Total     uint64 // the number of all of them
+	Consumers uint64 // including those without pending entries
 
 	group     radixTree
 	consumers map[string]*radixTree
@@ -33,40 +35,87 @@ func (p *PendingList) Add(id []byte, consumer string) {
 // Len returns the number of entries that were added.
 func (p *PendingList) Len() uint64 { return p.group.ids }
 
-// NeedsPendingIDs reports whether PendingExcess needs the entries, and not only their Total.
-func (e *Estimator) NeedsPendingIDs() bool { return !e.model.compact }
+// releaseSlackBytes is the most by which releases and allocators differ in the size of a stream with one node.
+const releaseSlackBytes = 48
+
+// LacksGroups reports whether MEMORY USAGE before Redis 8.6 shows that a stream has no consumer group. It does if its
+// entries leave no space for one, or if it has just the size of a first node that was never reloaded.
+// An empty stream can hide one group without consumers, which then counts about 100 bytes too much.
+func (e *Estimator) LacksGroups(u *Usage) bool {
+	if e.model.compact {
+		return false
+	}
+	const withoutEntries = streamBytes + streamIDBytes + 2*reportedRadixNode
+	_, value := e.model.head(u)
+	isTooSmall := value < withoutEntries+reportedGroup+reportedRadixNode
+	isFirstNode := value <= withoutEntries+StreamNodeBytes && value+releaseSlackBytes >= withoutEntries+StreamNodeBytes
+	return isTooSmall || isFirstNode
+}
+
+// LeastPendingBytes returns the memory of a pending entry whose id is close to that of the one before.
+func (e *Estimator) LeastPendingBytes() uint64 {
+	if e.model.pendingByID {
+		return allocatedReferred + allocatedReferences + 3*allocatedID
+	}
+	return e.model.allocated(streamNACKBytes) + 2*allocatedID
+}
+
+// OverstatesPending reports whether the Excess of Groups depends on the ids. If not, a few of them are enough.
+func (e *Estimator) OverstatesPending() bool { return !e.model.compact }
 
 // uncountedListNode is what MEMORY USAGE since Redis 8.6 leaves out for a pending entry of each group.
 // It also leaves out allocatedReferences for each id.
 const uncountedListNode = 24
 
-// PendingExcess returns what MEMORY USAGE counts too much for the pending entries of a stream, on a server
-// that Miscounts streams. The result may be negative. No entry may be added to the lists afterwards.
-func (e *Estimator) PendingExcess(groups []*PendingList) float64 {
-	var excess, references float64
-	for _, list := range groups {
-		own, uncounted := e.model.pendingErrors(list)
-		excess += own
-		references = max(references, uncounted)
-	}
-	return excess - references
+// GroupSizes holds the sizes of all consumer groups of a stream, with their consumers and pending entries.
+type GroupSizes struct {
+	Bytes  float64 // their memory
+	Excess float64 // what MEMORY USAGE counts too much for them; it may be negative
 }
 
-// pendingErrors returns what MEMORY USAGE counts too much for a group, and what it leaves out of its references.
-func (m *model) pendingErrors(list *PendingList) (excess, references float64) {
-	all := float64(list.Total)
+// Groups returns the sizes of a stream's groups on a server that Miscounts streams. No entry
+// may be added to the lists afterwards.
+func (e *Estimator) Groups(groups []*PendingList) (sizes GroupSizes) {
+	m := &e.model
+	var references, allPending, mostPending, reported float64
+	for _, list := range groups {
+		sizes.Bytes += list.memory(m)
+		reported += list.reportedBytes()
+		references = max(references, list.scale()*float64(m.references(&list.group)))
+		allPending += float64(list.Total)
+		mostPending = max(mostPending, float64(list.Total))
+	}
+	sizes.Bytes += references
 	if m.compact {
-		return -uncountedListNode * all, allocatedReferences * all
+		sizes.Excess = -uncountedListNode*allPending - allocatedReferences*mostPending
+	} else {
+		sizes.Excess = reported - sizes.Bytes
 	}
-	if list.Len() == 0 {
-		return 0, 0
+	return sizes
+}
+
+// scale returns the number of pending entries for which each added one stands.
+func (p *PendingList) scale() float64 { return float64(p.Total) / float64(max(p.Len(), 1)) }
+
+// memory returns the memory of the group without its references, and without the names of its consumers.
+func (p *PendingList) memory(m *model) float64 {
+	emptyGroup := m.group(new(radixTree))
+	ofEntries := m.group(&p.group) - emptyGroup
+	for _, tree := range p.consumers {
+		ofEntries += m.radix(tree) - allocatedTree
 	}
-	used := m.group(&list.group) - m.group(new(radixTree))
-	reported := list.Len()*streamNACKBytes + list.group.reportedBytes()
-	for _, tree := range list.consumers {
-		used += m.radix(tree) - allocatedTree
-		reported += tree.reportedBytes()
+	return float64(emptyGroup+p.Consumers*m.consumer(0, new(radixTree))) + p.scale()*float64(ofEntries)
+}
+
+// reportedBytes returns what MEMORY USAGE before Redis 8.6 counts for the same. It must follow memory.
+func (p *PendingList) reportedBytes() float64 {
+	emptyTrees := p.Consumers - min(p.Consumers, uint64(len(p.consumers)))
+	if p.Total == 0 {
+		emptyTrees++
 	}
-	scale := all / float64(list.Len())
-	return scale * (float64(reported) - float64(used)), scale * float64(m.references(&list.group))
+	ofEntries := p.Len()*streamNACKBytes + p.group.reportedBytes()
+	for _, tree := range p.consumers {
+		ofEntries += tree.reportedBytes()
+	}
+	return float64(reportedGroup+p.Consumers*reportedConsumer+emptyTrees*reportedRadixNode) + p.scale()*float64(ofEntries)
 }

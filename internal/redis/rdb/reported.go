@@ -11,6 +11,8 @@ func (e *Estimator) Reported() *Estimator {
 // What MEMORY USAGE of Redis counts for a stream, beside the content of its nodes.
 const (
 	reportedRadixNode = 4 + 30*8 // before 8.6
+	reportedGroup     = 40       // before 8.6, without its tree
+	reportedConsumer  = 32       // likewise, and without its name
 	reportedStream    = 184      // since 8.6
 	reportedNode      = 56
 )
