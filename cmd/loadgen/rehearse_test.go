@@ -13,6 +13,7 @@ import (
 
 	"slotbench/internal/app/experiment/rehearse"
 	"slotbench/internal/keys/rebalance"
+	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/results"
@@ -137,5 +138,37 @@ func TestRehearseAPlanFile(t *testing.T) {
 	}
 	if want := []string{"15384 to 15374", "1000 to 1000", "0 to 10"}; !slices.Equal(got, want) {
 		t.Errorf("the local nodes went from %q slots, want %q", got, want)
+	}
+}
+
+// TestRehearsePendingEntries moves a trimmed queue that consists of pending entries. MEMORY USAGE of Redis 7
+// counts these several times, so the balancer's guard examines the local stream only if that has them too.
+func TestRehearsePendingEntries(t *testing.T) {
+	testkit.Long(t)
+	t.Parallel()
+	first, second := peer.Redis7.Start(t, "--cluster-enabled", "yes"), peer.Redis7.Start(t, "--cluster-enabled", "yes")
+	cluster := peer.DialCluster(t, first, second)
+	cluster.Form(peer.EvenSlots(2)...)
+	const key, pending = "{a}jobs", 30_000
+	cluster[1].Text("EVAL", `for i = 1, tonumber(ARGV[1]) do redis.call('XADD', KEYS[1], '*', 'job', i) end
+		redis.call('XGROUP', 'CREATE', KEYS[1], 'workers', 0)
+		redis.call('XREADGROUP', 'GROUP', 'workers', 'w', 'STREAMS', KEYS[1], '>')
+		return redis.call('XTRIM', KEYS[1], 'MAXLEN', 100)`, "1", key, fmt.Sprint(pending))
+	plan := filepath.Join(t.TempDir(), "plan.json")
+	moves := fmt.Sprintf(`{"schema":1,"slots":16384,"nodes":[{"addr":%q},{"addr":%q}],"moves":[{"start":%[3]d,"end":%[3]d,"from":1,"to":0}]}`,
+		first, second, slot.Of([]byte(key)))
+	if err := os.WriteFile(plan, []byte(moves), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := start(t, "rehearse", "redis://"+first, "--plan", plan, "--binary", peer.Redis7.Binary(t), "--rate", "1000",
+		"--format", "json", "--out", t.TempDir())
+	code := p.wait()
+	var found rehearse.Report
+	if err := json.Unmarshal(p.stdout.Bytes(), &found); err != nil || code != exitOK || len(found.Methods) != 1 {
+		t.Fatalf("exit %d, %v: %s%s", code, err, p.stdout.String(), p.stderr.String())
+	}
+	m := found.Methods[0]
+	if len(m.BigKeys) != 1 || m.BigKeys[0].Pending != pending || m.BigKeys[0].NeededTimeoutSeconds == 0 || m.HarmedKeys > 0 {
+		t.Errorf("method = %+v; want a big key with %d pending entries, which the guard has examined", m, pending)
 	}
 }

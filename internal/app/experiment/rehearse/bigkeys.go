@@ -20,6 +20,8 @@ type BigKey struct {
 	Type     string    `json:"type"`
 	Bytes    float64   `json:"bytes"`
 	Elements uint64    `json:"elements"` // 0 for a string
+	// Pending is the number of a stream's entries that its groups have not acknowledged.
+	Pending uint64 `json:"pending,omitzero"`
 	// BuiltShare is the share of its size at which it was built. Below 1, this machine
 	// lacked the memory, and the pause is extrapolated. With 0, it was not built.
 	BuiltShare float64 `json:"built_share"`
@@ -34,7 +36,6 @@ type BigKey struct {
 
 	name  string          // as the server has it; "": unknown
 	class *template.Class // of the source, which may have more keys like it
-
 }
 
 // Which keys are rehearsed by themselves.
@@ -46,6 +47,8 @@ const (
 	maxBigBytes = 600e6
 	// An element of a hash table or skip list blocks a node as long as elementBytes of a string do.
 	elementBytes = 100
+	// A pending entry of a stream does so as long as pendingBytes, since it goes into two trees.
+	pendingBytes = 200
 )
 
 // blocking returns a measure of how long a key blocks its nodes, to rank keys by.
@@ -53,7 +56,7 @@ func (k *BigKey) blocking() float64 {
 	if kind := k.class.Kind; kind == rdb.Hash || kind == rdb.Set || kind == rdb.SortedSet {
 		return k.Bytes + elementBytes*float64(k.Elements)
 	}
-	return k.Bytes
+	return k.Bytes + pendingBytes*float64(k.Pending)
 }
 
 // chooseBigKeys returns the keys that will block their nodes for longest, at most one of
@@ -88,6 +91,7 @@ func bigKeyOf(c *template.Class, heavy []keyset.HeavyKey) BigKey {
 	}
 	if c.Kind != rdb.String {
 		k.Elements = c.Elements / c.Keys
+		k.Pending = c.Pending / c.Keys
 	}
 	closest := k.Bytes / 2 // the keys of a class differ by less
 	for _, h := range heavy {
@@ -117,11 +121,12 @@ func (s *source) keysLike(keys, except []BigKey) (like []BigKey) {
 	return like
 }
 
-// built returns the class of the one key that stands for k.
-func (k *BigKey) built() *template.Class {
+// built returns the class of the one key that stands for k. A stream gets its pending entries later (pending.go).
+func (k *BigKey) built(model *rdb.Estimator) *template.Class {
+	ofEntries := max(k.Bytes-float64(k.Pending*model.LeastPendingBytes()), rdb.StreamNodeBytes)
 	return &template.Class{
 		Traits: k.class.Traits, Keys: 1, KeyBytes: k.class.KeyBytes / k.class.Keys,
-		Bytes: uint64(k.Bytes * k.BuiltShare), Elements: uint64(float64(k.Elements) * k.BuiltShare),
+		Bytes: uint64(ofEntries * k.BuiltShare), Elements: uint64(float64(k.Elements) * k.BuiltShare),
 	}
 }
 

@@ -109,6 +109,9 @@ func (m *mover) begin(ctx context.Context, cluster targets.Cluster) (err error) 
 		return err
 	}
 	m.canAtomic = slices.Contains(about.Can.Strategies, targets.Atomic)
+	if err := addPending(ctx, m.nodes, m.sample.big); err != nil {
+		return err
+	}
 	if err := m.admitBigKeys(ctx); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/keys/template"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/workloads/profile"
 )
@@ -79,7 +80,7 @@ func newSample(from *source, moves []rebalance.SlotMove, bytes, bigBytes float64
 	}
 	classes := smallKeysIn(from.templates, moving, s.rest.Keys/float64(from.Keys))
 	placed := placedIn(from.templates, moving)
-	s.setApart(chooseBigKeys(placed, from.summary.Heavy.ByBytes, bigBytes), moves)
+	s.setApart(chooseBigKeys(placed, from.summary.Heavy.ByBytes, bigBytes), moves, from.summary.Estimator())
 	for _, c := range placed {
 		if slices.ContainsFunc(s.big, func(k BigKey) bool { return k.class == c }) {
 			classes.add(c, 1-1/float64(c.Keys))
@@ -110,13 +111,13 @@ func (s *source) requestShares() []float64 {
 }
 
 // setApart gives each big key its slot for itself. The other keys of that slot count with the rest.
-func (s *sample) setApart(big []BigKey, moves []rebalance.SlotMove) {
+func (s *sample) setApart(big []BigKey, moves []rebalance.SlotMove, model *rdb.Estimator) {
 	s.big = big
 	for _, k := range big {
 		s.bigMoves = append(s.bigMoves, *lists.Find(moves, func(m *rebalance.SlotMove) bool { return m.Slot == k.Slot }))
 		s.volumes[k.Slot] = Volume{Slots: 1, Keys: 1, Bytes: k.Bytes * k.BuiltShare}
 		s.rest.add(Volume{Slots: -1, Keys: -1, Bytes: -s.volumes[k.Slot].Bytes})
-		s.excerpts = append(s.excerpts, profile.Excerpt{Classes: []*template.Class{k.built()}, Keys: map[slot.Slot]float64{k.Slot: 1}})
+		s.excerpts = append(s.excerpts, profile.Excerpt{Classes: []*template.Class{k.built(model)}, Keys: map[slot.Slot]float64{k.Slot: 1}})
 	}
 	s.rest.Bytes = max(0, s.rest.Bytes)
 }

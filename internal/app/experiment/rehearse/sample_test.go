@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/live"
 	"slotbench/workloads"
@@ -143,7 +144,7 @@ func TestOnlyBigKeys(t *testing.T) {
 	if _, err := spec.Compile(workloads.Options{Streams: 1}); err != nil || !strings.Contains(spec.Families[0].Shapes, fmt.Sprint(bytes)) {
 		t.Errorf("shapes %q, %v; want a string of %d bytes", spec.Families[0].Shapes, err, bytes)
 	}
-	if small := newSample(from, moves, 1e6, bytes/4); small.big[0].BuiltShare != 0.25 || small.big[0].built().Bytes != bytes/4 {
+	if small := newSample(from, moves, 1e6, bytes/4); small.big[0].BuiltShare != 0.25 || small.big[0].built(rdb.NewEstimator(rdb.Info{}, true)).Bytes != bytes/4 {
 		t.Errorf("with a quarter of the memory, the key is %+v", small.big[0])
 	}
 }
