@@ -121,7 +121,10 @@ func (c *core) releaseHeld(it *iteration, stillWatches bool) {
 		f := c.pool.take()
 		f.Request = request.Request{Frame: append(f.Frame[:0], unwatch...)}
 		c.pool.filled(f)
-		f.iteration, f.client, f.node, f.started = &c.unrecorded, k.client, int16(k.node.index), true
+		f.iteration = &c.unrecorded
+		f.client = k.client
+		f.node = int16(k.node.index)
+		f.started = true
 		c.pending++
 		if c.closed {
 			c.clients[k.client].out++
