@@ -28,6 +28,7 @@ const (
 	bigKeyReads          = 3                    // number of measurements; the fastest is used, since noise only adds time
 	bigKeyFactor         = 2                    // time to move an element, divided by the time to read it
 	bigKeyByteNanos      = 10 * time.Nanosecond // transfer time per byte on a 1 Gbit/s network
+	bigKeyPendingTime    = 3 * time.Microsecond // time to move a pending entry of a stream; 2.2 to 2.5 µs were measured
 )
 
 // BigKey is a key that cannot be moved, because its nodes would not serve other
@@ -37,7 +38,8 @@ type BigKey struct {
 	Slot     slot.Slot
 	Node     string // address of the node
 	Kind     string
-	Elements int64 // 0 for a string
+	Elements int64  // 0 for a string
+	Pending  uint64 // the entries of a stream that its groups have not acknowledged
 	Bytes    int64
 	Takes    time.Duration // estimated time to move it
 	Timeout  time.Duration // the node's cluster-node-timeout
@@ -49,6 +51,9 @@ func (g BigKey) String() string {
 	what := g.Kind
 	if g.Elements > 0 {
 		what += " with " + human.Counted(g.Elements, "element")
+	}
+	if g.Pending > 0 {
+		what += " with " + human.Count(g.Pending) + " pending entries"
 	}
 	return fmt.Sprintf("slot %d has the key %s, a %s of %s: while it moved, %s would not answer for about %s, too close to its cluster-node-timeout of %s, after which a replica takes over",
 		g.Slot, strconv.Quote(g.Key), what, human.Bytes(g.Bytes), g.Node, human.Seconds(g.Takes.Seconds()), human.Seconds(g.Timeout.Seconds()))
@@ -199,8 +204,8 @@ func TimeoutOrDefault(text string) time.Duration {
 
 // bigKeyCommands holds two commands for each type of key: one returns the number
 // of elements, the other reads some of them. Lists and streams are not in this
-// map. Servers send them in packed form, like strings, so that only their size
-// matters.
+// map. Servers send their elements in packed form, like strings, so that only
+// their size matters.
 var bigKeyCommands = map[string]struct{ length, scan string }{
 	"hash": {"HLEN", "HSCAN"},
 	"set":  {"SCARD", "SSCAN"},
@@ -216,6 +221,10 @@ func (n node) timeToMove(ctx context.Context, g *BigKey) (time.Duration, error) 
 	}
 	g.Kind, _ = answers[0].Text()
 	takes := time.Duration(g.Bytes) * bigKeyByteNanos
+	if g.Kind == "stream" { // MEMORY USAGE may count its pending entries with more or less than their time
+		err := n.countPending(ctx, g)
+		return max(takes, time.Duration(g.Pending)*bigKeyPendingTime), err
+	}
 	how, known := bigKeyCommands[g.Kind]
 	if !known {
 		return takes, nil
@@ -233,4 +242,17 @@ func (n node) timeToMove(ctx context.Context, g *BigKey) (time.Duration, error) 
 		reads[i] = time.Since(began)
 	}
 	return takes + time.Duration(float64(slices.Min(reads))*bigKeyFactor*float64(g.Elements)/bigKeyElements), nil
+}
+
+// countPending sets the pending entries of a stream. They stay 0 if the node refuses to tell them.
+func (n node) countPending(ctx context.Context, g *BigKey) error {
+	answers, err := n.pipeline(ctx, CallTimeout, [][]any{{"XINFO", "GROUPS", g.Key}})
+	if err != nil {
+		return err
+	}
+	groups, _ := answers[0].Slice()
+	for _, group := range groups {
+		g.Pending += redisclient.NumberIn(group, "pending")
+	}
+	return nil
 }

@@ -25,9 +25,11 @@ func TestBigKeysAreNotMoved(t *testing.T) {
 		"long string": {"string", 400 << 20, 0},
 		"list":        {"list", 9 << 20, 1e9}, // moved in packed form
 		"hash":        {"hash", 9 << 20, 1},
+		"queue":       {"stream", 80 << 20, 1e6}, // its elements are pending
+		"log":         {"stream", 80 << 20, 0},
 		"long hash":   {"hash", 9 << 20, 1e9},
 	}
-	slots := map[string][]string{"5": {"small", "long string"}, "6": {"small", "list", "hash"}, "7": {"long hash"}, "8": nil}
+	slots := map[string][]string{"5": {"small", "long string"}, "6": {"small", "list", "hash"}, "7": {"long hash"}, "8": nil, "9": {"queue", "log"}}
 	product := "redis_version"
 	f, n := newAtomicFake(t, true)
 	f.Answers(func(node int, words []string) []byte {
@@ -43,6 +45,8 @@ func TestBigKeysAreNotMoved(t *testing.T) {
 			return resp.AppendSimple(nil, k.kind)
 		case "HLEN":
 			return resp.AppendInt(nil, k.elements)
+		case "XINFO":
+			return scripted.List(scripted.List(resp.AppendBulk(nil, "pending"), resp.AppendInt(nil, keys[words[2]].elements)))
 		case "HSCAN":
 			return scripted.List(resp.AppendBulk(nil, "0"), scripted.List())
 		case "CONFIG":
@@ -53,7 +57,7 @@ func TestBigKeysAreNotMoved(t *testing.T) {
 		return f.answer(node, words)
 	})
 	ctx := context.Background()
-	big, err := n.BigKeys(ctx, []slot.Slot{5, 6, 7, 8})
+	big, err := n.BigKeys(ctx, []slot.Slot{5, 6, 7, 8, 9})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,8 +68,8 @@ func TestBigKeysAreNotMoved(t *testing.T) {
 			t.Errorf("got %+v, want a timeout of 3s and the address of node 0", g)
 		}
 	}
-	if len(found) != 2 || found["long string"] != 5 || found["long hash"] != 7 {
-		t.Errorf("got %v, want the long string in slot 5 and the long hash in slot 7", big)
+	if len(found) != 3 || found["long string"] != 5 || found["long hash"] != 7 || found["queue"] != 9 {
+		t.Errorf("got %v, want the long string in slot 5, the long hash in slot 7 and the queue in slot 9", big)
 	}
 	moves := []targets.Move{{Slot: 6, To: 1}, {Slot: 5, To: 1}}
 	if err := n.refuseBigKeys(ctx, moves, nil); err == nil || !strings.Contains(err.Error(), `slot 5 has the key "long string", a string of 419 MB`) || !strings.Contains(err.Error(), "cluster-node-timeout of 3") {
