@@ -38,7 +38,7 @@ func TestTheKeysAddUpToUsedMemory(t *testing.T) {
 			for i = 1, %[2]d / 10 do r('XREADGROUP', 'GROUP', g, 'w' .. i %% 3, 'COUNT', 10, 'STREAMS', 'jobs:' .. q, '>') end
 		end
 	end`
-	const inboxes = `for i = 1, 4000 do
+	const queues = `for i = 1, 4000 do
 		for j = 1, 3 do r('XADD', 'inbox:' .. i, (1700000000000 + 70000 * j) .. '-0', 'from', j) end
 		r('XGROUP', 'CREATE', 'inbox:' .. i, 'mail', 0)
 		%s
@@ -60,9 +60,9 @@ func TestTheKeysAddUpToUsedMemory(t *testing.T) {
 		{"a queue that nobody acknowledges", fmt.Sprintf(pending, 2, 15000, 1), false, 0.1},
 		{"a queue with five groups", fmt.Sprintf(pending, 1, 5000, 5), false, 0.1},
 		{"many such queues", fmt.Sprintf(pending, 300, 100, 1), false, 0.1},
-		{"short streams with pending entries", fmt.Sprintf(inboxes, read), false, 0.1},
-		{"the same after a reload", fmt.Sprintf(inboxes, read), true, 0.2}, // Valkey reports a group with a consumer 134 bytes too small
-		{"short streams with idle consumers", fmt.Sprintf(inboxes, join), false, 0.1},
+		{"short streams with pending entries", fmt.Sprintf(queues, read), false, 0.1},
+		{"the same after a reload", fmt.Sprintf(queues, read), true, 0.2}, // Valkey reports a group with a consumer 134 bytes too small
+		{"short streams with idle consumers", fmt.Sprintf(queues, join), false, 0.1},
 	} {
 		for _, server := range peer.Servers {
 			t.Run(c.name+" on "+server.Name, func(t *testing.T) {
@@ -346,10 +346,57 @@ func TestDiffLeavesIdleStreamsAlone(t *testing.T) {
 	s.lua("assert(r('OBJECT', 'IDLETIME', 'log') >= 86400, 'the stream was used')")
 }
 
+// The witness is the RDB file, whose model knows nothing of MEMORY USAGE.
+func TestAScanSizesEmptyStreams(t *testing.T) {
+	s := dialServer(t, peer.Redis7.Start(t))
+	s.lua(`r('XADD', 'trimmed', 'MAXLEN', 0, '*', 'job', 1)
+		r('XGROUP', 'CREATE', 'created', 'workers', 0, 'MKSTREAM')
+		r('XGROUP', 'CREATE', 'awaited', 'workers', 0, 'MKSTREAM')
+		r('XGROUP', 'CREATECONSUMER', 'awaited', 'workers', 'w')`)
+	dump := s.save()
+	for _, key := range []string{"trimmed", "created", "awaited"} {
+		got, want := overviewOf(t, s.url, "--match", key).Bytes, overviewOf(t, dump, "--match", key).Bytes
+		if math.Abs(float64(got)/float64(want)-1) > 0.1 {
+			t.Errorf("%s has %d bytes in a scan, and %d in a file", key, got, want)
+		}
+	}
+}
+
+// inboxes fills the streams of testdata/0.15.0/inboxes.part up to a number. That release did not correct their groups.
+const inboxes = `for i = %d, %d do
+	r('XADD', 'inbox:' .. i, '1700000000000-0', 'from', 'ann')
+	r('XGROUP', 'CREATE', 'inbox:' .. i, 'mail', 0)
+	r('XREADGROUP', 'GROUP', 'mail', 'reader', 'STREAMS', 'inbox:' .. i, '>')
+	r('RESTORE', 'inbox:' .. i, 0, r('DUMP', 'inbox:' .. i), 'REPLACE')
+end`
+
+func TestOldSizesOfGroupsHideNoGrowth(t *testing.T) {
+	const old = "testdata/0.15.0/inboxes.part"
+	s := dialServer(t, peer.Redis7.Start(t))
+	s.lua(fmt.Sprintf(inboxes, 1, 20))
+	if r := diffOfADay(t, old, s.url, "--gate=growth<1%"); r.Growth != 0 || r.Gates[0].Outcome != gate.Held {
+		t.Errorf("the same streams: %+v", r)
+	}
+	s.lua(fmt.Sprintf(inboxes, 21, 26))
+	for _, now := range []string{s.url, s.save(), makePart(t, t.TempDir()+"/now.part", s.url)} {
+		if r := diffOfADay(t, old, now, "--gate=growth<10%"); r.Gates[0].Outcome == gate.Held {
+			t.Errorf("%s has grown by 30 %%: %+v", now, r)
+		}
+	}
+}
+
+func TestADumpOfShortStreamsGivesNoRangeOfZero(t *testing.T) {
+	s := dialServer(t, peer.Redis8.Start(t))
+	s.lua("for i = 1, 1000 do r('XADD', 'log:' .. i, '*', 'event', 'opened') end")
+	if code, _, stderr := analyze(t, "", "dump", s.url); code != 0 || strings.Contains(stderr, "0 B") {
+		t.Errorf("exit %d: %s", code, stderr)
+	}
+}
+
 func TestAScanSparesShortStreamsWithoutGroups(t *testing.T) {
 	testkit.Long(t)
 	s := dialServer(t, peer.Redis7.Start(t))
-	s.lua(`for i = 1, 2000 do r('XADD', 'log:' .. i, '*', 'event', 'opened') end
+	s.lua(`for i = 1, 2000 do for j = 0, i % 60 do r('XADD', 'log:' .. i, '*', 'event', 'opened') end end
 		for i = 1, 1000 do r('RESTORE', 'log:' .. i, 0, r('DUMP', 'log:' .. i), 'REPLACE') end`)
 	expect(t, []string{"keys", s.url}, "!#streams_unasked")
 	if stats := s.Text("INFO", "commandstats"); strings.Contains(stats, "xinfo") {

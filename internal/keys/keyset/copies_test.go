@@ -58,6 +58,9 @@ func TestStreamsOfDragonflyAreCorrected(t *testing.T) {
 		if s.Bytes < want[0] || s.Bytes > want[1] {
 			t.Errorf("the %s has %d bytes, want %d to %d", keyType, s.Bytes, want[0], want[1])
 		}
+		if advice := s.ReplicationAdvice(); advice != "" {
+			t.Errorf("got the advice %q, but Dragonfly refuses PSYNC", advice)
+		}
 	}
 }
 

@@ -52,6 +52,7 @@ func (s *scanner) readGroups(ctx context.Context, keys []liveKey) error {
 		ofStream[g.stream] = append(ofStream[g.stream], &g.PendingList)
 	}
 	for k, pending := range ofStream {
+		k.Unasked = k.Unasked || s.o.Like.groupsAsReported
 		if !k.Unasked {
 			k.groups = s.estimator.Groups(pending)
 			k.takeExcess()
@@ -78,14 +79,14 @@ func (s *scanner) listGroups(ctx context.Context, keys []*liveKey) (groups []*pe
 	for i, k := range keys {
 		all, refusal := replies[i].Slice()
 		s.noGroups = s.noGroups || isDenied(refusal)
-		k.Pending = lists.SumOf(all, func(fields any) uint64 { return numberIn(fields, "pending") })
+		k.Pending = lists.SumOf(all, func(fields any) uint64 { return redisclient.NumberIn(fields, "pending") })
 		if !s.needsGroups(k) {
 			continue
 		}
 		k.Unasked = isRefusal(refusal)
 		for _, fields := range all {
-			list := rdb.PendingList{Total: numberIn(fields, "pending"), Consumers: numberIn(fields, "consumers")}
-			groups = append(groups, &pendingGroup{PendingList: list, stream: k, name: fieldIn(fields, "name"), from: "-"})
+			list := rdb.PendingList{Total: redisclient.NumberIn(fields, "pending"), Consumers: redisclient.NumberIn(fields, "consumers")}
+			groups = append(groups, &pendingGroup{PendingList: list, stream: k, name: redisclient.FieldIn(fields, "name"), from: "-"})
 		}
 	}
 	return groups, nil

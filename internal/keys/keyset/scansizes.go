@@ -58,8 +58,10 @@ const RoughShare = 0.2
 const leastRoughBytes = 8 << 10
 
 // isRough reports whether a key gets Key.Rough. A server that counts pending entries exactly also sizes all collections exactly.
+// An unmodelled product shares only the code of its streams with Redis.
 func (n *nodeScan) isRough(k *liveKey) bool {
-	return n.miscountsStreams && k.Kind.MayBeRough() && k.HasBytes && k.Bytes >= leastRoughBytes
+	mayBeRough := k.Kind == rdb.Stream || (n.isModelled && k.Kind.MayBeRough())
+	return n.miscountsStreams && mayBeRough && k.HasBytes && k.Bytes >= leastRoughBytes
 }
 
 // showsOtherAllocator reports whether a key proves that the server rounds otherwise than the model.

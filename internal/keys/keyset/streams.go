@@ -49,27 +49,10 @@ func readStreams(ctx context.Context, client redisclient.Client, keys []*liveKey
 		}
 		s := Stream{Key: partfile.Text(k.name), Bytes: k.Bytes, Entries: k.Elements, Groups: uint64(len(groups))}
 		for _, group := range groups {
-			s.Consumers += numberIn(group, "consumers")
-			s.Pending += numberIn(group, "pending")
+			s.Consumers += redisclient.NumberIn(group, "consumers")
+			s.Pending += redisclient.NumberIn(group, "pending")
 		}
 		streams = append(streams, s)
 	}
 	return streams, nil
-}
-
-// fieldIn returns a field of a reply that is a list of names and values, or nil.
-func fieldIn(reply any, name string) any {
-	fields, _ := reply.([]any)
-	for i := 0; i+1 < len(fields); i += 2 {
-		if fields[i] == name {
-			return fields[i+1]
-		}
-	}
-	return nil
-}
-
-// numberIn is fieldIn for a count. It returns 0 if there is no such number.
-func numberIn(reply any, name string) uint64 {
-	n, _ := fieldIn(reply, name).(int64)
-	return uint64(max(n, 0))
 }

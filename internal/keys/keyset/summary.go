@@ -110,7 +110,18 @@ func (s *Summary) Servers() (all []footprint.Server) {
 }
 
 // MayReplicate reports whether it can help to read the inputs as a replica does. A
-// server that refuses MEMORY USAGE will hardly allow PSYNC.
+// server that refuses MEMORY USAGE will hardly allow PSYNC, and the file of an unmodelled product does not tell its sizes.
 func (s *Summary) MayReplicate() bool {
-	return s.NoSizes == "" && !slices.ContainsFunc(s.Inputs, func(in Note) bool { return product.Named(in.Service).Refuses("PSYNC") })
+	return s.NoSizes == "" && !slices.ContainsFunc(s.Inputs, func(in Note) bool {
+		name, _ := in.Server()
+		return product.Named(in.Service).Refuses("PSYNC") || product.Named(name).Unmodelled
+	})
+}
+
+// ReplicationAdvice returns the end of a sentence about the sizes of a scan. It is empty unless MayReplicate.
+func (s *Summary) ReplicationAdvice() string {
+	if !s.MayReplicate() {
+		return ""
+	}
+	return "; add --replication"
 }

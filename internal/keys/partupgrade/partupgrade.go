@@ -11,10 +11,8 @@ package partupgrade
 import (
 	"cmp"
 	"encoding/json/v2"
-	"slices"
 
 	"slotbench/internal/base/lists"
-	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
@@ -148,18 +146,14 @@ func (f *file) markUncorrected(model *rdb.Estimator) {
 	}
 }
 
-// addUnasked notes how much of a scan's streams may be pending entries, which version 1 has not corrected. It
-// describes only the largest streams. So any sign of pending entries puts all the others in doubt.
+// addUnasked notes how much of a scan's streams may be consumer groups, which version 1 has not corrected. It
+// describes only the largest streams, so all others are in doubt.
 func (s *sums) addUnasked() {
 	all := lists.SumOf(lists.Where(s.Types, func(t total) bool { return t.Type == rdb.Stream.String() }), func(t total) uint64 { return t.Bytes })
 	described := lists.SumOf(s.Streams, func(one stream) uint64 { return one.Bytes })
 	pending := lists.SumOf(s.Streams, func(one stream) uint64 { return min(one.Bytes, one.Pending*rdb.MostReportedPendingBytes) })
-	exceedsUsedMemory := func(in input) bool {
-		return slices.ContainsFunc(in.Servers, func(one server) bool { return footprint.IsNotable(float64(-one.Unexplained), float64(all)) })
-	}
-	if pending > 0 || slices.ContainsFunc(s.Read, exceedsUsedMemory) {
-		s.UnaskedBytes = min(all, pending+all-min(all, described))
-	}
+	s.UnaskedBytes = min(all, pending+all-min(all, described))
+	s.GroupsAsReported = s.UnaskedBytes > 0
 }
 
 // addRough counts all scanned collections that may be rough, since version 1 does not tell which are small.

@@ -83,8 +83,10 @@ func (e *Estimator) Corrected(u *Usage) (bytes, roomBytes uint64) {
 	switch {
 	case u.Kind == Stream && m.compact:
 		value, roomBytes = m.correctedStream(value, u)
-	case u.Kind == Stream && value > streamBytes+2*reportedRadixNode:
+	case u.Kind == Stream && value > u.GroupBytes+streamBytes+2*reportedRadixNode:
 		value -= StreamExcessBytes
+	case u.Kind == Stream && value > reportedRadixNode: // it has no entries, and so its tree has one node
+		value -= reportedRadixNode - allocatedTree
 	case u.IsTable && u.Elements > 0:
 		value = m.correctedTable(u, value)
 	case u.IsTable, !m.compact: // it stays as it is

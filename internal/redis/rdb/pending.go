@@ -35,21 +35,24 @@ func (p *PendingList) Add(id []byte, consumer string) {
 // Len returns the number of entries that were added.
 func (p *PendingList) Len() uint64 { return p.group.ids }
 
-// releaseSlackBytes is the most by which releases and allocators differ in the size of a stream with one node.
-const releaseSlackBytes = 48
-
-// LacksGroups reports whether MEMORY USAGE before Redis 8.6 shows that a stream has no consumer group. It does if its
-// entries leave no space for one, or if it has just the size of a first node that was never reloaded.
-// An empty stream can hide one group without consumers, which then counts about 100 bytes too much.
+// LacksGroups reports whether MEMORY USAGE before Redis 8.6 shows that a stream has no consumer group. A stream
+// with one node takes a fixed size and one allocation. Groups add to that, and then leave a size that the allocator
+// does not have, except by a chance of about one in a hundred. Redis's own build may give the key's name 8 bytes less.
 func (e *Estimator) LacksGroups(u *Usage) bool {
-	if e.model.compact {
-		return false
-	}
-	const withoutEntries = streamBytes + streamIDBytes + 2*reportedRadixNode
+	const (
+		fixedBytes     = streamBytes + streamIDBytes + 2*reportedRadixNode
+		groupBytes     = reportedGroup + reportedRadixNode
+		emptyWithGroup = streamBytes + reportedRadixNode + groupBytes
+	)
 	_, value := e.model.head(u)
-	isTooSmall := value < withoutEntries+reportedGroup+reportedRadixNode
-	isFirstNode := value <= withoutEntries+StreamNodeBytes && value+releaseSlackBytes >= withoutEntries+StreamNodeBytes
-	return isTooSmall || isFirstNode
+	switch {
+	case e.model.compact, value == emptyWithGroup, value+pointerBytes == emptyWithGroup:
+		return false
+	case value < fixedBytes+groupBytes:
+		return true
+	}
+	node := value - fixedBytes
+	return allocated(node) == node || allocated(node) == node+pointerBytes
 }
 
 // LeastPendingBytes returns the memory of a pending entry whose id is close to that of the one before.

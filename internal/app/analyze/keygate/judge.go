@@ -55,11 +55,14 @@ const (
 	notListed      = "summary files, logs and slot statistics do not list all keys"
 	miscounted     = "the server has refused what the correction of its collections needs"
 	beyondUsed     = "the sizes exceed what the server's used_memory leaves for its keys"
-	roughSizes     = "the server tells the sizes of large collections only roughly; add --replication"
-	streamsUnasked = "some streams were not asked for their pending entries; add --replication"
+	roughSizes     = "the server tells the sizes of large collections only roughly"
+	streamsUnasked = "some streams were not asked for their pending entries"
 	someUnsized    = "some keys have no size"
-	unchecked      = "a long collection was measured in part, and a filter or a lack of INFO leaves no total to check it; add --replication"
+	unchecked      = "a long collection was measured in part, and a filter or a lack of INFO leaves no total to check it"
 )
+
+// ofScan adds the remedy to a reason that only a scan has.
+func (j *judge) ofScan(reason string) string { return reason + j.summary.ReplicationAdvice() }
 
 // leastCorrectedShare is the least that a hash table takes, as a share of what MEMORY USAGE reports.
 const leastCorrectedShare = 0.6
@@ -145,10 +148,10 @@ func (j *judge) bytes(of subject) gate.Reading {
 	j.doubtSizes(&reading, of)
 	reading.Add(gate.NoFail(j.noticeOf(keyset.Overlap)))
 	if off := keyset.RoughShare * float64(of.RoughBytes); off > 0 {
-		reading.Add(gate.MayBe(roughSizes, float64(of.Bytes)-off, float64(of.Bytes)+off))
+		reading.Add(gate.MayBe(j.ofScan(roughSizes), float64(of.Bytes)-off, float64(of.Bytes)+off))
 	}
 	if of.UnaskedBytes > 0 {
-		reading.Add(gate.MayBe(streamsUnasked, leastOfUnasked(of.Bytes, of.UnaskedBytes)))
+		reading.Add(gate.MayBe(j.ofScan(streamsUnasked), leastOfUnasked(of.Bytes, of.UnaskedBytes)))
 	}
 	return reading
 }
@@ -177,12 +180,12 @@ func (j *judge) largest(of subject, ofAll bool) gate.Reading {
 	}
 	j.doubtSizes(&reading, of)
 	if of.UnaskedBytes > 0 {
-		reading.Add(gate.MayBe(streamsUnasked, max(float64(of.LargestAskedBytes), leastOfUnasked(of.LargestBytes, of.UnaskedBytes))))
+		reading.Add(gate.MayBe(j.ofScan(streamsUnasked), max(float64(of.LargestAskedBytes), leastOfUnasked(of.LargestBytes, of.UnaskedBytes))))
 	}
 	if rough := float64(of.LargestRoughBytes); rough > 0 {
-		reading.Add(gate.MayBe(roughSizes, max(bytes, (1+keyset.RoughShare)*rough)))
+		reading.Add(gate.MayBe(j.ofScan(roughSizes), max(bytes, (1+keyset.RoughShare)*rough)))
 		if of.LargestRoughBytes == of.LargestBytes {
-			reading.Add(gate.MayBe(roughSizes, (1-keyset.RoughShare)*rough))
+			reading.Add(gate.MayBe(j.ofScan(roughSizes), (1-keyset.RoughShare)*rough))
 		}
 	}
 	if unranked { // the summary's heaviest keys lack those with long names
@@ -205,7 +208,7 @@ func (j *judge) doubtSizes(reading *gate.Reading, of subject) {
 	}
 	// Only the server's total shows what a sample of elements has missed.
 	if servers := footprint.Sum(j.summary.Servers()); of.Extrapolates() && !servers.Compared {
-		reading.Add(gate.MayBe(unchecked, cmp.Or(float64(servers.Used), math.Inf(1))))
+		reading.Add(gate.MayBe(j.ofScan(unchecked), cmp.Or(float64(servers.Used), math.Inf(1))))
 	}
 	if j.summary.IsMiscounted() {
 		reading.Add(gate.MayBe(miscounted, *reading.Value*leastCorrectedShare))
