@@ -374,13 +374,14 @@ func TestOldSizesOfGroupsHideNoGrowth(t *testing.T) {
 	const old = "testdata/0.15.0/inboxes.part"
 	s := dialServer(t, peer.Redis7.Start(t))
 	s.lua(fmt.Sprintf(inboxes, 1, 20))
-	if r := diffOfADay(t, old, s.url, "--gate=growth<1%"); r.Growth != 0 || r.Gates[0].Outcome != gate.Held {
+	if r := diffOfADay(t, old, s.url); r.Growth != 0 {
 		t.Errorf("the same streams: %+v", r)
 	}
-	s.lua(fmt.Sprintf(inboxes, 21, 26))
+	s.lua(fmt.Sprintf(inboxes, 21, 34))
+	s.lua("for i = 1, 34 do r('XACK', 'inbox:' .. i, 'mail', '1700000000000-0') end") // what the file overstates is gone
 	for _, now := range []string{s.url, s.save(), makePart(t, t.TempDir()+"/now.part", s.url)} {
 		if r := diffOfADay(t, old, now, "--gate=growth<10%"); r.Gates[0].Outcome == gate.Held {
-			t.Errorf("%s has grown by 30 %%: %+v", now, r)
+			t.Errorf("%s has grown by a third: %+v", now, r)
 		}
 	}
 }

@@ -26,8 +26,6 @@ type Sizing struct {
 	FreedBytes uint64 `json:"stream_room_left_out_bytes,omitempty"`
 	// UnaskedBytes is the size of the scanned streams that are not corrected for pending entries, if they have any.
 	UnaskedBytes uint64 `json:"streams_unasked_bytes,omitempty"`
-	// GroupsAsReported is set if no stream is corrected for its groups, as in a summary file of version 1.
-	GroupsAsReported bool `json:"stream_groups_as_reported,omitempty"`
 	// RoughBytes is the size of the keys with Key.Rough. None of them has more than LargestRoughBytes.
 	RoughBytes        uint64 `json:"rough_bytes,omitempty"`
 	LargestRoughBytes uint64 `json:"largest_rough_bytes,omitempty"`
@@ -46,7 +44,6 @@ func (s *Sizing) add(o *Sizing) {
 	s.TableBytes += o.TableBytes
 	s.RoomBytes += o.RoomBytes
 	s.UnaskedBytes += o.UnaskedBytes
-	s.GroupsAsReported = s.GroupsAsReported || o.GroupsAsReported
 	s.RoughBytes += o.RoughBytes
 	s.LargestRoughBytes = max(s.LargestRoughBytes, o.LargestRoughBytes)
 	s.SharedLeftOut += o.SharedLeftOut
@@ -57,9 +54,8 @@ func (s *Sizing) add(o *Sizing) {
 
 // Likeness says how a reading must size its keys to be comparable with an earlier one.
 type Likeness struct {
-	withoutTables    bool // and with all the room of streams
-	asReported       bool // a scan corrects nothing
-	groupsAsReported bool // a scan marks the streams that have groups as Key.Unasked, and does not correct them
+	withoutTables bool // and with all the room of streams
+	asReported    bool // a scan corrects nothing
 	// readsLengths lets a scan read the lengths that a correction needs, even if that counts as a use of the keys.
 	readsLengths bool
 }
@@ -69,10 +65,9 @@ type Likeness struct {
 func (s *Summary) Likeness() Likeness {
 	isPlainTable := s.HasBytes && s.TableBytes == 0 && s.Measured == 0 && !s.HasModelledMemory()
 	return Likeness{
-		withoutTables:    isPlainTable,
-		asReported:       isPlainTable && !s.SizedByModel(),
-		groupsAsReported: s.GroupsAsReported,
-		readsLengths:     s.Measured > 0 && s.Uncounted == 0 && !s.IsMiscounted(),
+		withoutTables: isPlainTable,
+		asReported:    isPlainTable && !s.SizedByModel(),
+		readsLengths:  s.Measured > 0 && s.Uncounted == 0 && !s.IsMiscounted(),
 	}
 }
 
@@ -148,12 +143,7 @@ func (s *Summary) sizingNotices() (found notice.List) {
 		found.Addf(StreamRoom, "The streams take between %s and %s, since each has up to 4 kB of free room until the server reloads it. "+
 			"They count with %s.", human.Bytes(most-min(most, s.RoomBytes)), human.Bytes(most), human.Bytes(counted))
 	}
-	switch {
-	case !footprint.IsNotable(float64(s.UnaskedBytes), float64(s.Bytes)):
-	case s.GroupsAsReported:
-		found.Addf(StreamsUnasked, "As in a summary file of release 0.15.0 or earlier, streams of %s are not corrected for pending entries, "+
-			"which MEMORY USAGE counts up to seven times. Make that file again.", human.Bytes(s.UnaskedBytes))
-	default:
+	if footprint.IsNotable(float64(s.UnaskedBytes), float64(s.Bytes)) {
 		found.Addf(StreamsUnasked, "Streams of %s were not asked for pending entries, which MEMORY USAGE counts up to seven times. That "+
 			"needs XINFO and XPENDING, and before Redis 7.2 would reset idle times%s.", human.Bytes(s.UnaskedBytes), s.ReplicationAdvice())
 	}

@@ -52,7 +52,6 @@ func (s *scanner) readGroups(ctx context.Context, keys []liveKey) error {
 		ofStream[g.stream] = append(ofStream[g.stream], &g.PendingList)
 	}
 	for k, pending := range ofStream {
-		k.Unasked = k.Unasked || s.o.Like.groupsAsReported
 		if !k.Unasked {
 			k.groups = s.estimator.Groups(pending)
 			k.takeExcess()

@@ -50,10 +50,6 @@ func (n *nodeScan) miscounts(kind rdb.Kind) bool {
 	return n.isModelled && n.estimator.Miscounts(kind)
 }
 
-// RoughShare is the most by which the size of a key with Key.Rough is off. MEMORY USAGE does not see
-// how the allocator has rounded the elements of a hash table, nor the nodes of a radix tree.
-const RoughShare = 0.2
-
 // leastRoughBytes leaves out the small collections, which are mostly packed and then have exact sizes.
 const leastRoughBytes = 8 << 10
 

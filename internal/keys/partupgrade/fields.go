@@ -40,7 +40,6 @@ type sums struct {
 	// Version 1 lacks these.
 	RoomBytes         uint64 `json:"stream_room_bytes,omitzero"`
 	UnaskedBytes      uint64 `json:"streams_unasked_bytes,omitzero"`
-	GroupsAsReported  bool   `json:"stream_groups_as_reported,omitzero"`
 	RoughBytes        uint64 `json:"rough_bytes,omitzero"`
 	LargestRoughBytes uint64 `json:"largest_rough_bytes,omitzero"`
 	TableBytes        uint64 `json:"table_bytes,omitzero"`

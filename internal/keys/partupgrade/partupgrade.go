@@ -13,6 +13,7 @@ import (
 	"encoding/json/v2"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/rdb"
@@ -51,6 +52,9 @@ func ToCurrent(f *partfile.File) error {
 	if entries := old.sums.entries(); entries.KeyBytes > 0 {
 		old.sums.addRoom()
 		old.resize(sizing{entries, model})
+	}
+	if excess, known := old.sums.mostExcess(); known {
+		old.sums.UnaskedBytes = min(old.sums.UnaskedBytes, uint64(excess/rdb.MostPendingShare))
 	}
 	for _, s := range sections {
 		if *s.text == nil {
@@ -147,13 +151,34 @@ func (f *file) markUncorrected(model *rdb.Estimator) {
 }
 
 // addUnasked notes how much of a scan's streams may be consumer groups, which version 1 has not corrected. It
-// describes only the largest streams, so all others are in doubt.
+// describes only the largest streams, so all others are in doubt, up to mostExcess.
 func (s *sums) addUnasked() {
 	all := lists.SumOf(lists.Where(s.Types, func(t total) bool { return t.Type == rdb.Stream.String() }), func(t total) uint64 { return t.Bytes })
 	described := lists.SumOf(s.Streams, func(one stream) uint64 { return one.Bytes })
 	pending := lists.SumOf(s.Streams, func(one stream) uint64 { return min(one.Bytes, one.Pending*rdb.MostReportedPendingBytes) })
 	s.UnaskedBytes = min(all, pending+all-min(all, described))
-	s.GroupsAsReported = s.UnaskedBytes > 0
+}
+
+// mostExcess returns the most by which the scanned streams can be too large. It is what all keys exceed used_memory
+// by, plus what can hide that: memory that no server itemizes, and collections whose rough sizes are too small.
+func (s *sums) mostExcess() (bytes float64, known bool) {
+	for _, t := range s.Types {
+		if kind := rdb.ParseKind(t.Type); kind != rdb.Stream && kind.MayBeRough() {
+			bytes += rdb.RoughShare * float64(t.Bytes)
+		}
+	}
+	for _, in := range s.Read {
+		if len(in.Servers) == 0 || in.OtherProduct != "" { // the tables of another product are known only on average
+			return 0, false
+		}
+		for _, one := range in.Servers {
+			if !one.Compared {
+				return 0, false
+			}
+			bytes += footprint.NotableBytes - float64(one.Unexplained)
+		}
+	}
+	return max(bytes, 0), true
 }
 
 // addRough counts all scanned collections that may be rough, since version 1 does not tell which are small.

@@ -3,6 +3,8 @@ package partupgrade
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"os"
 	"testing"
 
@@ -82,6 +84,26 @@ func TestStreamsOfDragonflyAreCorrected(t *testing.T) {
 	}
 }
 
+// A nightly baseline with many short streams must stay of use if they have no groups.
+func TestUsedMemoryLimitsTheUnaskedStreams(t *testing.T) {
+	const corrected = 20000 * rdb.StreamExcessBytes
+	for unexplained, want := range map[int][2]uint64{-corrected: {1e6, 2e6}, -corrected - 40e6: {46e6, 48e6}} {
+		text := fmt.Sprintf(`{"read":[{"scanned_server":{"product":"Redis","version":"7.0.15"},`+
+			`"databases":[{"db":0,"keys":20000,"bytes":100000000}],`+
+			`"servers":[{"compared":true,"keys_bytes":100000000,"tables_bytes":360000,"scripts_bytes":1,"unexplained_bytes":%d}]}],`+
+			`"keys":[20000],"bytes":[100000000],"bytes_told":true,"measured_keys":20000,`+
+			`"types":[{"type":"stream","keys":20000,"bytes":100000000}]}`, unexplained)
+		f := &partfile.File{Version: 1, Sums: json.RawMessage(text)}
+		var got sums
+		if err := errors.Join(ToCurrent(f), partfile.Decode(f.Sums, &got)); err != nil {
+			t.Fatal(err)
+		}
+		if got.UnaskedBytes < want[0] || got.UnaskedBytes > want[1] {
+			t.Errorf("with %d unexplained bytes, %d are unasked, want %d to %d", unexplained, got.UnaskedBytes, want[0], want[1])
+		}
+	}
+}
+
 func TestScannedPendingEntriesAreUnasked(t *testing.T) {
 	for pending, want := range map[string]string{"10": "10400", "50000": "30000000"} {
 		text := `{"read":[{"scanned_server":{"product":"Redis","version":"7.0.15"}}],"keys":[1],"bytes":[30000000],"bytes_told":true,"measured_keys":1,` +
@@ -120,15 +142,15 @@ func FuzzToCurrent(f *testing.F) {
 	})
 }
 
-func TestOnePendingEntryPutsTheSmallerStreamsInDoubt(t *testing.T) {
-	for pending, want := range map[string]bool{"0": false, "1": true} {
+func TestStreamsThatAFileDoesNotDescribeAreInDoubt(t *testing.T) {
+	for pending, want := range map[string]string{"0": "8000000", "1": "8001040"} {
 		text := `{"read":[{"scanned_server":{"product":"Redis","version":"7.0.15"}}],"keys":[100],"bytes":[9000000],"bytes_told":true,"measured_keys":100,` +
 			`"types":[{"type":"stream","keys":100,"bytes":9000000}],"streams":[{"key":"jobs","bytes":1000000,"pending":` + pending + `}]}`
 		f := &partfile.File{Version: 1, Sums: json.RawMessage(text)}
 		if err := ToCurrent(f); err != nil {
 			t.Fatal(err)
 		}
-		if bytes.Contains(f.Sums, []byte(`"streams_unasked_bytes":8001040,`)) != want {
+		if !bytes.Contains(f.Sums, []byte(`"streams_unasked_bytes":`+want+",")) {
 			t.Errorf("with %s pending entries: %s", pending, f.Sums)
 		}
 	}

@@ -24,6 +24,10 @@ func (e *Estimator) Miscounts(kind Kind) bool {
 // MayBeRough reports whether MEMORY USAGE may remain inexact for a large value of this type after its correction.
 func (k Kind) MayBeRough() bool { return k == Hash || k == Set || k == SortedSet || k == Stream }
 
+// RoughShare is the most by which such a size is off. MEMORY USAGE does not see how the
+// allocator has rounded the elements of a hash table, nor the nodes of a radix tree.
+const RoughShare = 0.2
+
 // StreamExcessBytes is what MEMORY USAGE before Redis 8.6 counts too much for the tree of a stream with
 // one node. Longer streams have more excess, which is a small share of them.
 const StreamExcessBytes = 2*reportedRadixNode + streamIDBytes - (allocatedTree + allocatedID + 4*pointerBytes)

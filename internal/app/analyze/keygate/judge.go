@@ -147,7 +147,7 @@ func (j *judge) bytes(of subject) gate.Reading {
 	reading.Detail = human.Counted(of.Keys, "key")
 	j.doubtSizes(&reading, of)
 	reading.Add(gate.NoFail(j.noticeOf(keyset.Overlap)))
-	if off := keyset.RoughShare * float64(of.RoughBytes); off > 0 {
+	if off := rdb.RoughShare * float64(of.RoughBytes); off > 0 {
 		reading.Add(gate.MayBe(j.ofScan(roughSizes), float64(of.Bytes)-off, float64(of.Bytes)+off))
 	}
 	if of.UnaskedBytes > 0 {
@@ -183,9 +183,9 @@ func (j *judge) largest(of subject, ofAll bool) gate.Reading {
 		reading.Add(gate.MayBe(j.ofScan(streamsUnasked), max(float64(of.LargestAskedBytes), leastOfUnasked(of.LargestBytes, of.UnaskedBytes))))
 	}
 	if rough := float64(of.LargestRoughBytes); rough > 0 {
-		reading.Add(gate.MayBe(j.ofScan(roughSizes), max(bytes, (1+keyset.RoughShare)*rough)))
+		reading.Add(gate.MayBe(j.ofScan(roughSizes), max(bytes, (1+rdb.RoughShare)*rough)))
 		if of.LargestRoughBytes == of.LargestBytes {
-			reading.Add(gate.MayBe(j.ofScan(roughSizes), (1-keyset.RoughShare)*rough))
+			reading.Add(gate.MayBe(j.ofScan(roughSizes), (1-rdb.RoughShare)*rough))
 		}
 	}
 	if unranked { // the summary's heaviest keys lack those with long names

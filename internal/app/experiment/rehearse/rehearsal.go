@@ -20,6 +20,7 @@ import (
 	"slotbench/internal/base/buildinfo"
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/product"
@@ -102,6 +103,7 @@ func (r *rehearsal) newReport(staying []BigKey) *Report {
 		Source: from.Source, Network: e.Network, Staying: staying, doubts: slices.Clone(from.doubts), dir: r.runner.Folder,
 		BytesAre: "memory, by MEMORY USAGE or the model of RDB files", Started: time.Now(), Tool: buildinfo.Version(),
 	}
+	report.doubts.Add(from.summary.Notices().Of(keyset.OtherProduct)...) // no doubt of the plan, since no snapshot lacks it
 	report.BalancedBy = r.plan.BalancedBy
 	report.PlanGiven = e.Plan != nil
 	report.PlanDoubted = len(r.planFile().Doubts) > 0
