@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"slotbench/internal/app/analyze/size"
 	"slotbench/internal/keys/footprint"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/rdb"
@@ -117,5 +118,15 @@ func TestNewStreamsDoNotGetAnOverstatedSize(t *testing.T) {
 	j.margins.byType[rdb.Stream] = rdb.MostPendingShare * 270 * 40_000
 	if byKeys, bySize := j.split(rdb.Stream, 270, 500, 270*40_000, 500*10_000); byKeys != 230*10_000 || bySize != 0 {
 		t.Errorf("%g bytes by the number of keys and %g by their size, want 2.3 MB and none", byKeys, bySize)
+	}
+}
+
+func TestNoLossExceedsOld(t *testing.T) {
+	r := &Report{}
+	r.byBytes = true
+	r.Old.Bytes = 40e6
+	r.Old.Usages = []size.Usage{{KeysBytes: 40e6, DataBytes: 10e6}}
+	if loss, gain := r.shareOfOld(-20e6), r.shareOfOld(5e6); loss != -0.5 || gain != 0.5 {
+		t.Errorf("got %g and %g; want a loss of half of the sizes, and a gain of half of the real memory", loss, gain)
 	}
 }
