@@ -40,18 +40,23 @@ func lanesOf(moves []targets.Move, parallel bool) (lanes [][]targets.Move) {
 // requestTime is about how long a node works on one request of a paced move.
 const requestTime = 300 * time.Microsecond
 
-// nearbyLanes is how many paced lanes overlap even without a network to hide. The destination does
-// about a tenth of a MIGRATE's work, so two sources seldom meet there.
+// nearbyLanes is how many paced lanes overlap even without a network to hide, if the destination takes
+// a group in one transaction (take.go). On Valkey 9.1 and Redis 8.8, whose destinations do not, a
+// second lane saved at most a sixth of the time, and raised a client's p99 by up to 40 %.
 const nearbyLanes = 2
 
 // lanesAtOnce returns how many lanes may have slots open at the same time. A source that waits in
 // MIGRATE serves no client, so paced ones must not queue at their destination. Further lanes
 // therefore overlap only to hide the network.
-func (m *mover) lanesAtOnce(lanes int) int {
-	if m.how.Share > 0 {
-		return min(lanes, max(nearbyLanes, 1+int(m.distance()/requestTime)))
+func (m *mover) lanesAtOnce(lanes [][]targets.Move) int {
+	if m.how.Share <= 0 || len(lanes) <= 1 {
+		return len(lanes)
 	}
-	return lanes
+	atOnce := 1 + int(m.distance()/requestTime)
+	if destination := lanes[0][0].To; m.takesAtOnce[destination] {
+		atOnce = max(atOnce, nearbyLanes)
+	}
+	return min(len(lanes), atOnce)
 }
 
 // distance returns the round trip to the nearest source.

@@ -24,10 +24,21 @@ func TestOnlyMovesToOneNodeOverlap(t *testing.T) {
 }
 
 func TestPacedSourcesOverlapByTheirDistance(t *testing.T) {
-	for distance, want := range map[time.Duration]int{30 * time.Microsecond: 2, 700 * time.Microsecond: 3, 20 * time.Millisecond: 4} {
-		m := mover{how: targets.Migration{Share: 0.5}, sources: map[int]sourceTraits{0: {distance: distance}}}
-		if got := m.lanesAtOnce(4); got != want {
-			t.Errorf("at a distance of %v, %d of 4 sources work at once, want %d", distance, got, want)
+	lanes := lanesOf([]targets.Move{{From: 0, To: 4}, {From: 1, To: 4}, {From: 2, To: 4}, {From: 3, To: 4}}, true)
+	for _, c := range []struct {
+		distance    time.Duration
+		takesAtOnce bool
+		want        int
+	}{
+		{30 * time.Microsecond, false, 1},
+		{30 * time.Microsecond, true, 2},
+		{700 * time.Microsecond, true, 3},
+		{20 * time.Millisecond, false, 4},
+	} {
+		m := mover{how: targets.Migration{Share: 0.5}, sources: map[int]sourceTraits{0: {distance: c.distance}}}
+		m.takesAtOnce = map[int]bool{4: c.takesAtOnce}
+		if got := m.lanesAtOnce(lanes); got != c.want {
+			t.Errorf("%+v: %d of 4 sources work at once", c, got)
 		}
 	}
 }
