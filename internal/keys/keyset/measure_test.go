@@ -61,7 +61,8 @@ func TestSizesOfUnevenCollections(t *testing.T) {
 			truth += float64(size) + 18 // its entry in the table of keys
 		}
 		if strings.HasPrefix(key, "{a}log:") {
-			truth -= rdb.StreamExcessBytes
+			const groupExcessBytes = 256 // of a group with one consumer, and nothing pending
+			truth -= rdb.StreamExcessBytes + groupExcessBytes*float64(len(client.XInfoGroups(ctx, key).Val()))
 		}
 	}
 	s, err := Read(ctx, []string{"redis://127.0.0.1:" + port}, Options{Sample: 100})
