@@ -23,16 +23,23 @@ const pendingAtOnce = 1000
 // needsGroups reports whether a key is a stream whose size needs that correction.
 func (n *nodeScan) needsGroups(k *liveKey) bool { return k.Kind == rdb.Stream && n.isMiscounted(k) }
 
+// spares reports whether a question would count as a use of a stream whose size already shows that it has no group.
+func (n *nodeScan) spares(k *liveKey) bool {
+	sizeTells := n.isModelled && n.needsGroups(k)
+	return n.touches && sizeTells && n.estimator.LacksGroups(k.usage())
+}
+
 // readGroups counts the pending entries of the streams among some keys, and corrects their sizes.
 func (s *scanner) readGroups(ctx context.Context, keys []liveKey) error {
 	streams := pick(keys, func(k *liveKey) bool { return s.needsGroups(k) || (k.Kind == rdb.Stream && s.o.Encodings) })
 	var asked []*liveKey
 	for _, k := range streams {
-		switch {
-		case s.touches && s.isModelled && s.needsGroups(k) && s.estimator.LacksGroups(k.usage()):
-		case !s.noGroups && (s.mayTouch(k) || k.counted): // reading its length has touched it already
+		if s.spares(k) {
+			continue
+		}
+		if !s.noGroups && (s.mayTouch(k) || k.counted) { // reading its length has touched it already
 			asked = append(asked, k)
-		default:
+		} else {
 			k.Unasked = s.needsGroups(k)
 		}
 	}
