@@ -33,6 +33,7 @@ func TestOneDescriptionGivesEveryFormat(t *testing.T) {
 	r := reportWithTables()
 	for format, want := range map[string]string{
 		CSVSummary:  "time,target,p99_us,p99_high_us,notices\n2026-03-04T05:06:07Z,'=1+1,1234.5,,late\n",
+		CSV:         "time,target,p99_us,p99_high_us,notices\n",
 		"csv-nodes": "node,p99_us\na,2\nb,\n",
 		Markdown:    "# Run\n\n\\<db\\> · 2026-03-04 05:06 UTC · slotbench v1\n",
 		HTML:        "&lt;db&gt; · 2026-03-04 05:06 UTC · slotbench v1",
