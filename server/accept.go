@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // acceptsPerRound is the largest number of connections that an event loop

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/testkit"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // ask sends an inline command and returns the lines of its answer.

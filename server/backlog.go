@@ -2,7 +2,7 @@ package server
 
 import (
 	"slotbench/internal/base/spare"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // backlog holds the replies that a client's socket has not taken in their turn. They stay

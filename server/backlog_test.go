@@ -9,7 +9,7 @@ import (
 
 	"slotbench/internal/base/spare"
 	"slotbench/internal/testkit"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 func TestBacklogKeepsTheOrderAndCountsWhatWaits(t *testing.T) {

@@ -3,8 +3,8 @@ package server
 import (
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
-	"slotbench/server/command"
-	"slotbench/server/store"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/store"
 )
 
 // A loop adds connections to a batch until it has batchCommands commands. It

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"slotbench/internal/testkit"
-	"slotbench/server/command"
-	"slotbench/server/journal"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/journal"
 )
 
 // changeCommand returns a command that adds a change to the journal and replies

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
-	"slotbench/server/command"
-	"slotbench/server/journal"
-	"slotbench/server/store"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/journal"
+	"slotbench/server/internal/store"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"net"
 	"strings"
 
-	"slotbench/server/topology"
+	"slotbench/server/internal/topology"
 )
 
 // The values of the parameter control, which selects how nodes agree on the

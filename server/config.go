@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/server/command"
-	"slotbench/server/store"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/store"
 )
 
 // The defaults equal Redis's, except where a comment says otherwise. Some of

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // maxSpareWorkers is the number of workers that a loop keeps for later commands.

@@ -7,8 +7,8 @@ import (
 
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
-	"slotbench/server/command"
-	"slotbench/server/store"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/store"
 )
 
 // longCommand returns the command TLARGE key, which reports so much work that

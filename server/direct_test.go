@@ -14,9 +14,9 @@ import (
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
-	"slotbench/server/command"
-	"slotbench/server/journal"
-	"slotbench/server/store"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/journal"
+	"slotbench/server/internal/store"
 )
 
 // encoded returns a command in the form that the fast path needs.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // ConfigFile is the configuration file that a server was started with.

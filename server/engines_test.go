@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"slotbench/internal/testkit"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // starter starts a server on the engine that is being tested.

@@ -2,7 +2,7 @@ package server
 
 import (
 	"slotbench/internal/redis/slot"
-	"slotbench/server/store"
+	"slotbench/server/internal/store"
 )
 
 // At each tick, the clockwork deletes expired keys for at most 1/expirePart of

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/server/command"
-	"slotbench/server/journal"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/journal"
 )
 
 // feeder makes every client that sends PSYNC a replica. The replica receives

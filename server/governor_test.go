@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // loopModel is a model of a server with a processor for each loop. Every connection

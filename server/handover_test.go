@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // stateFollowsConnections moves connections between loops in the middle of

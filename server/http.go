@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // A web page can make a visitor's browser send an HTTP request to a Redis

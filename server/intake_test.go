@@ -4,7 +4,7 @@ import (
 	"io"
 	"testing"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // lateIntake sends its last output and ends just after it was first asked whether it is

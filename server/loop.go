@@ -7,8 +7,8 @@ import (
 
 	"slotbench/internal/base/spare"
 	"slotbench/internal/redis/resp"
-	"slotbench/server/command"
-	"slotbench/server/store"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/store"
 )
 
 // The limits of an event loop.

@@ -15,8 +15,8 @@ import (
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
-	"slotbench/server/command"
-	"slotbench/server/store"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/store"
 )
 
 // startServer returns a server on loopback that runs until the test ends.

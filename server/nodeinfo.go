@@ -6,7 +6,7 @@ import (
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 var _ command.Node = (*Server)(nil)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // OutputLimit limits the replies queued for a client. The client is

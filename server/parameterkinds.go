@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // parameter is a parameter of redis.conf, with functions that read and write it

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"slotbench/internal/text/human"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // logLevels holds the values of loglevel.

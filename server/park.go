@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // park makes a connection wait until its command has run on another goroutine,

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // listensElsewhere changes the port and the addresses of a server with clients.

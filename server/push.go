@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // inbox holds the messages for a client that are not replies, until its loop

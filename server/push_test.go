@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/resp"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // pipeline encodes commands as arrays, so that they can run in one turn.

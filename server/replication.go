@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // PrimaryConfig holds the parameters of a node as a primary.

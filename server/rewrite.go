@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/outfile"
-	"slotbench/server/configfile"
+	"slotbench/server/internal/configfile"
 )
 
 // Rewrite writes the current configuration to the configuration file, for

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/host"
-	"slotbench/server/configfile"
+	"slotbench/server/internal/configfile"
 )
 
 // read returns the configuration that a file sets.

@@ -15,8 +15,8 @@ import (
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/redis/slot"
-	"slotbench/server/command"
-	"slotbench/server/script"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/script"
 )
 
 // Server serves the clients of a node.

@@ -11,7 +11,7 @@ import (
 	"slotbench/internal/base/spare"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/testkit"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // mixedExchange returns a pipeline that stores a value and reads it back in several ways,

@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"slotbench/server/store"
+	"slotbench/server/internal/store"
 )
 
 func TestFragmentationGetsMoreTime(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/peer"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // The tests in this file use three event loops. If a connection makes several

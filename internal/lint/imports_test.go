@@ -109,38 +109,40 @@ func forbiddenInServer(a arrow) string {
 	if topDir(a.to) == "internal" || within(a.from, "server/node") {
 		return ""
 	}
+	// The parts are named without the folders "server" and "internal".
 	may := map[string][]string{
-		"server": {"server/command", "server/store", "server/topology", "server/script", "server/configfile", "server/journal"},
-		"server/command": {"server/store", "server/topology", "server/script", "server/value",
-			"server/command/datatypes", "server/command/handler"},
-		"server/command/datatypes": {"server/command/handler", "server/store", "server/value"},
-		"server/command/handler":   {"server/store", "server/value"},
-		"server/bus":               nil,
-		"server/configfile":        nil,
-		"server/script":            nil,
-		"server/store":             nil,
-		"server/topology":          nil,
-		"server/dflycluster":       {"server/topology", "server/store"},
-		"server/gossip":            {"server/topology"},
-		"server/gossip/plane":      {"server/bus", "server/gossip", "server/topology", "server/store"},
-		"server/ancestry":          nil,
-		"server/raft":              {"server/ancestry"},
-		"server/raft/plane":        {"server/ancestry", "server/bus", "server/raft", "server/topology", "server/store"},
-		"server/sim":               {"server/ancestry", "server/gossip", "server/raft", "server/topology"},
-		"server/migrate":           {"server/command", "server/store"},
-		"server/migrate/ranges":    {"server/command", "server/store", "server/topology", "server/value"},
-		"server/replication":       {"server/ancestry", "server/command", "server/journal"},
-		"server/value":             {"server/store"},
-		"server/persist":           {"server/ancestry", "server/command", "server/store", "server/value", "server/journal"},
+		"server": {"command", "store", "topology", "script", "configfile", "journal"},
+		"command": {"store", "topology", "script", "value",
+			"command/datatypes", "command/handler"},
+		"command/datatypes": {"command/handler", "store", "value"},
+		"command/handler":   {"store", "value"},
+		"bus":               nil,
+		"configfile":        nil,
+		"script":            nil,
+		"store":             nil,
+		"topology":          nil,
+		"dflycluster":       {"topology", "store"},
+		"gossip":            {"topology"},
+		"gossip/plane":      {"bus", "gossip", "topology", "store"},
+		"ancestry":          nil,
+		"raft":              {"ancestry"},
+		"raft/plane":        {"ancestry", "bus", "raft", "topology", "store"},
+		"sim":               {"ancestry", "gossip", "raft", "topology"},
+		"migrate":           {"command", "store"},
+		"migrate/ranges":    {"command", "store", "topology", "value"},
+		"replication":       {"ancestry", "command", "journal"},
+		"value":             {"store"},
+		"persist":           {"ancestry", "command", "store", "value", "journal"},
 	}
-	targets, known := may[a.from]
+	part := func(path string) string {
+		return strings.TrimPrefix(strings.TrimPrefix(path, "server/"), "internal/")
+	}
+	targets, known := may[part(a.from)]
 	if !known {
 		return a.from + " is not in the list of the server's parts"
 	}
-	for _, to := range targets {
-		if a.to == to {
-			return ""
-		}
+	if slices.Contains(targets, part(a.to)) {
+		return ""
 	}
 	return fmt.Sprintf("%s may import %v and internal", a.from, targets)
 }
@@ -178,15 +180,15 @@ func TestImportArrows(t *testing.T) {
 // TestForbiddenArrows checks that forbidden rejects imports that break the rules.
 func TestForbiddenArrows(t *testing.T) {
 	for _, a := range []arrow{
-		{"internal/redis/slot", "server/store"},
+		{"internal/redis/slot", "server/internal/store"},
 		{"workloads", "targets"},
 		{"targets/reference", "server/node"},
 		{"results", "workloads"},
-		{"server/topology", "server/store"},
-		{"server/store", "server/command"},
+		{"server/internal/topology", "server/internal/store"},
+		{"server/internal/store", "server/internal/command"},
 		{"server", "server/node"},
-		{"server/command/datatypes", "server/command"},
-		{"server/command", "cmd/server"},
+		{"server/internal/command/datatypes", "server/internal/command"},
+		{"server/internal/command", "cmd/server"},
 		{"cmd/analyze", "cmd/loadgen"},
 		{"cmd/loadgen/engine", "results"},
 		{"internal/app/experiment", anyFlagLibrary},
@@ -204,7 +206,7 @@ func TestForbiddenArrows(t *testing.T) {
 		{"internal/base/host", "internal/text/human"},
 		{"internal/testkit", "internal/redis/peer"},
 		{"internal/keys/keyset", "internal/other"},
-		{"server/raft/plane", "server/gossip/plane"},
+		{"server/internal/raft/plane", "server/internal/gossip/plane"},
 	} {
 		if forbidden(a) == "" {
 			t.Errorf("import from %s to %s was allowed; want it forbidden", a.from, a.to)

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"slotbench/server"
-	"slotbench/server/command"
-	"slotbench/server/journal"
-	"slotbench/server/persist"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/journal"
+	"slotbench/server/internal/persist"
 )
 
 // appendOnly connects the append-only file (AOF) with the other parts of the

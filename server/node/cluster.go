@@ -13,11 +13,11 @@ import (
 
 	"slotbench/internal/redis/slot"
 	"slotbench/server"
-	"slotbench/server/command"
-	"slotbench/server/dflycluster"
-	"slotbench/server/gossip"
-	"slotbench/server/gossip/plane"
-	"slotbench/server/topology"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/dflycluster"
+	"slotbench/server/internal/gossip"
+	"slotbench/server/internal/gossip/plane"
+	"slotbench/server/internal/topology"
 )
 
 // cluster is the control plane of a node that gossips. As long as the node is

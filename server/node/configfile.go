@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"slotbench/server"
-	"slotbench/server/configfile"
+	"slotbench/server/internal/configfile"
 )
 
 // ignoredDirective is a directive of a configuration file that this server does

@@ -15,7 +15,7 @@ import (
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
 	"slotbench/server"
-	"slotbench/server/configfile"
+	"slotbench/server/internal/configfile"
 )
 
 // configFile writes a configuration file to a new folder, and returns its path.

@@ -9,12 +9,12 @@ import (
 
 	"slotbench/internal/redis/slot"
 	"slotbench/server"
-	"slotbench/server/ancestry"
-	"slotbench/server/command"
-	"slotbench/server/migrate/ranges"
-	"slotbench/server/raft"
-	"slotbench/server/raft/plane"
-	"slotbench/server/topology"
+	"slotbench/server/internal/ancestry"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/migrate/ranges"
+	"slotbench/server/internal/raft"
+	"slotbench/server/internal/raft/plane"
+	"slotbench/server/internal/topology"
 )
 
 // consensus is the control plane of a node whose cluster uses Raft.

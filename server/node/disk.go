@@ -15,9 +15,9 @@ import (
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/server"
-	"slotbench/server/command"
-	"slotbench/server/persist"
-	"slotbench/server/store"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/persist"
+	"slotbench/server/internal/store"
 )
 
 // newSnapshotter returns the part of the node that writes snapshots of its

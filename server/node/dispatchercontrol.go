@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // recorder is a part of the node that needs changes to be recorded in the

@@ -11,8 +11,8 @@ import (
 	"sync"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/ancestry"
-	"slotbench/server/persist"
+	"slotbench/server/internal/ancestry"
+	"slotbench/server/internal/persist"
 )
 
 // divergence keeps the keys that a member of a Raft cluster gives up in a full

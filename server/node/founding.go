@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"slotbench/server/raft/plane"
+	"slotbench/server/internal/raft/plane"
 )
 
 // logFormat is the default name of a node's log. It contains the port.

@@ -20,7 +20,7 @@ import (
 	"slotbench/internal/text/errtext"
 	"slotbench/internal/text/shell"
 	"slotbench/server"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // These are the exit codes of Main.

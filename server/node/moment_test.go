@@ -12,8 +12,8 @@ import (
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/server"
-	"slotbench/server/persist"
-	"slotbench/server/store"
+	"slotbench/server/internal/persist"
+	"slotbench/server/internal/store"
 )
 
 // TestSavedTransactionsAreWhole transfers amounts between accounts while

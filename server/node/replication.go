@@ -9,12 +9,12 @@ import (
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/server"
-	"slotbench/server/ancestry"
-	"slotbench/server/command"
-	"slotbench/server/journal"
-	"slotbench/server/persist"
-	"slotbench/server/replication"
-	"slotbench/server/store"
+	"slotbench/server/internal/ancestry"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/journal"
+	"slotbench/server/internal/persist"
+	"slotbench/server/internal/replication"
+	"slotbench/server/internal/store"
 )
 
 // newPrimary returns the part of the node that sends the data to replicas.

@@ -8,8 +8,8 @@ import (
 
 	"slotbench/internal/redis/slot"
 	"slotbench/server"
-	"slotbench/server/command"
-	"slotbench/server/migrate/ranges"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/migrate/ranges"
 )
 
 // controlPlane is a control plane whose nodes exchange messages, by gossip or

@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/server"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // startFilledPair starts a cluster of two nodes, and adds keys to the first

@@ -8,7 +8,7 @@ import (
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
-	"slotbench/server/command"
+	"slotbench/server/internal/command"
 )
 
 // These tests play the source of a migration on a connection of their own. So they

@@ -3,8 +3,8 @@ package node
 import (
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
-	"slotbench/server/command"
-	"slotbench/server/migrate/ranges"
+	"slotbench/server/internal/command"
+	"slotbench/server/internal/migrate/ranges"
 )
 
 // newSlotMoves returns the part of the node that migrates whole slots.

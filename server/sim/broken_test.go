@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"slotbench/internal/testkit"
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // broken wraps a machine, and breaks one rule on purpose.

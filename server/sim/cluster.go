@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/gossip"
-	"slotbench/server/topology"
+	"slotbench/server/internal/gossip"
+	"slotbench/server/internal/topology"
 )
 
 // shape describes a cluster. Its first nodes are primaries, and the others are

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/gossip"
-	"slotbench/server/topology"
+	"slotbench/server/internal/gossip"
+	"slotbench/server/internal/topology"
 )
 
 // drawGone chooses the nodes that a fault removes, by index: usually a minority

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/heartbeat"
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // progressEvery is the virtual time between calls to heartbeat.Simulation.Progress.

@@ -6,8 +6,8 @@ import (
 
 	"slotbench/internal/redis/heartbeat"
 	"slotbench/internal/testkit"
-	"slotbench/server/gossip"
-	"slotbench/server/gossip/plane"
+	"slotbench/server/internal/gossip"
+	"slotbench/server/internal/gossip/plane"
 )
 
 func TestMeasure(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // conn is a TCP connection. It delivers all messages in order until it breaks.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // counter is a machine that connects to all others, and sends increasing

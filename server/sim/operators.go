@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // mistreat does to a settled cluster one of the things that operators do, and then

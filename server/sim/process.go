@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // process is a simulated node: a machine, and the parts of a server that the

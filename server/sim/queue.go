@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // kind is the kind of an event.

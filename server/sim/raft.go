@@ -28,7 +28,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // raftWorld is the state of a run of package raft.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/testkit"
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // TestRaftBrokenRules breaks rules on purpose. At least one run must detect

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // serves reports whether the process serves clients now.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/server/ancestry"
-	"slotbench/server/raft"
+	"slotbench/server/internal/ancestry"
+	"slotbench/server/internal/raft"
 )
 
 // data describes the writes that a node has. A primary accepts one write per

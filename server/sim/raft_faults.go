@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // some returns a random member of the cluster.

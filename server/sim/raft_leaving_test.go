@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // TestRaftLeaderLeavesWhileVoterIsDead removes the leader from the cluster just

@@ -8,7 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // send sends a letter. It arrives after a while, and may overtake others. It

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // mistreat does to a settled cluster one of the things that operators do, and then

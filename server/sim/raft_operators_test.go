@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // playRaft runs faults on a settled cluster, and fails the test if they break an

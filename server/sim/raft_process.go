@@ -8,7 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"slotbench/internal/redis/slot"
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // raftProcess is a simulated node: a machine, and the parts of a server that

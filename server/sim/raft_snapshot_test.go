@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"slotbench/server/raft"
+	"slotbench/server/internal/raft"
 )
 
 // TestRaftSnapshot checks that a node that has missed many decisions receives a

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // play carries out the run: it forms a cluster, and then causes rounds of

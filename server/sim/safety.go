@@ -7,7 +7,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // Invariant is a rule that no run may break.

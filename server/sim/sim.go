@@ -24,9 +24,9 @@ import (
 	"runtime/debug"
 	"time"
 
-	"slotbench/server/gossip"
-	"slotbench/server/raft"
-	"slotbench/server/topology"
+	"slotbench/server/internal/gossip"
+	"slotbench/server/internal/raft"
+	"slotbench/server/internal/topology"
 )
 
 // Machine is the part of gossip.Machine that the simulator uses.

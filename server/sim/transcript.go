@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // The limits of a transcript.

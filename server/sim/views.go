@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // The time bounds of the invariants, as functions of the node timeout.

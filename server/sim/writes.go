@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"slotbench/server/gossip"
+	"slotbench/server/internal/gossip"
 )
 
 // writes counts the writes that a process has. A primary accepts one write per

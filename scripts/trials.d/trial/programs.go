@@ -61,8 +61,8 @@ func Build(ctx context.Context, dir string, args ...string) error {
 // faultVariables maps each fault that can be built into the server to the variable
 // that turns it on.
 var faultVariables = map[string]string{
-	"lost-tail":   "slotbench/server/migrate/ranges.plantedFault",
-	"lost-writes": "slotbench/server/migrate.plantedFault",
+	"lost-tail":   "slotbench/server/internal/migrate/ranges.plantedFault",
+	"lost-writes": "slotbench/server/internal/migrate.plantedFault",
 }
 
 // PlantedServer returns the path of a reference server with a fault, or of the
