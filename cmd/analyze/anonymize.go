@@ -57,7 +57,7 @@ Exit status: as for analyze keys.`
 type anonymizeOptions struct {
 	reading            readingOptions
 	secret, secretFile string
-	output             string
+	format             string
 	secretFlag         *pflag.Flag
 }
 
@@ -71,12 +71,9 @@ func newAnonymize(p *program) *cobra.Command {
 	_ = flags.MarkHidden("threads") // the output keeps the order of the keys, which needs a single thread
 	flags.StringVar(&o.secret, "secret", "", "secret that determines the new text (default: a random one)")
 	o.secretFlag = flags.Lookup("secret")
-	flags.StringVar(&o.secret, "seed", "", "the same as --secret")
 	flags.StringVar(&o.secretFile, "secret-file", "", "file with the secret")
-	flags.StringVar(&o.output, "format", "auto", "format of the output: lines, csv, or auto (lines if the input has only keys)")
+	flags.StringVar(&o.format, "format", "auto", "format of the output: lines, csv, or auto (lines if the input has only keys)")
 	cli.SetChoices(flags, "format", "lines", "csv", "auto")
-	flags.StringVar(&o.output, "output", "auto", "the same as --format")
-	cli.Hide(flags, "seed", "output")
 	return cmd
 }
 
@@ -86,8 +83,8 @@ const maxSecretBytes = 1 << 16
 func (o *anonymizeOptions) validate(f *faults) {
 	o.reading.threads = 1
 	o.reading.lengths = true
-	if o.output != "auto" && o.output != "lines" && o.output != "csv" {
-		f.addf("--format %q: want lines, csv or auto", o.output)
+	if o.format != "auto" && o.format != "lines" && o.format != "csv" {
+		f.addf("--format %q: want lines, csv or auto", o.format)
 	}
 	switch {
 	case o.secretFile != "" && o.secret != "":
@@ -114,7 +111,7 @@ func (p *program) anonymize(ctx context.Context, o *anonymizeOptions, inputs []s
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d := anonymize.NewWriter(o.secret, o.output, human.IsTerminal(p.stdout))
+	d := anonymize.NewWriter(o.secret, o.format, human.IsTerminal(p.stdout))
 	out := report.NewStream(p.stdout, report.StreamOptions{Begin: d.Begin, NewFormatter: d.NewFormatter, Failed: cancel})
 	s, err := p.readWith(ctx, &o.reading, inputs, func() func(*keyset.Key) {
 		add := out.Visit()

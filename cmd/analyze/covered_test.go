@@ -64,7 +64,7 @@ func TestAPartOfAClusterInEveryCommand(t *testing.T) {
 				expectNoPlan(t, "plan", input, nodes, "--emit=plan")
 			}
 			expect(t, []string{"keys", dumps, nodes, "--templates", "--details"}, "A part of a cluster")
-			expect(t, []string{"merge", summary}, "A part of a cluster")
+			expect(t, []string{"keys", summary}, "A part of a cluster")
 			expectNoPlan(t, "plan", dumps, "--what-if=3..4")
 			expectNoPlan(t, "plan", writeKeys(t, all), log, nodes, "--by=ops")
 			if r := keysReport(t, "", writeKeys(t, all), log, nodes); len(r.Nodes) != c.of || r.Skew.Ops != nil {

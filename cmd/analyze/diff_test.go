@@ -199,7 +199,7 @@ func TestDiffForecast(t *testing.T) {
 	before = after[:100]
 	// Node 2 has the tag: 300 kB with the overhead, and gains 20 kB a day.
 	args := []string{
-		writeKeys(t, before), writeKeys(t, after), "--nodes", "3", "--node-memory", "1mb", "--reserve", "25%",
+		writeKeys(t, before), writeKeys(t, after), "--nodes", "3", "--node-memory", "1mb", "--headroom", "25%",
 		"--empty-server", "50kb", "--key-overhead", "100", "--interval", "10d",
 	}
 	f := diffOf(t, args...).Forecast
@@ -224,7 +224,7 @@ func TestDiffRefuses(t *testing.T) {
 	}{
 		{[]string{keys}, exitUsage, "want two inputs"},
 		{[]string{keys, keys, "--interval", "soon"}, exitUsage, "--interval"},
-		{[]string{keys, keys, "--reserve", "10%"}, exitUsage, "--headroom needs --node-memory"},
+		{[]string{keys, keys, "--headroom", "10%"}, exitUsage, "--headroom needs --node-memory"},
 		{[]string{keys, keys, "--node-memory", "13"}, exitUsage, "is 13 bytes"},
 		{[]string{keys, keys, "--node-memory", "1gb"}, exitFailed, "do not tell when they were taken; add --interval"},
 		{[]string{keys, log}, exitFailed, "cannot compare NEW: a log"},

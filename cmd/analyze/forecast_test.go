@@ -130,7 +130,7 @@ func TestUsedMemoryCounts(t *testing.T) {
 	if f := r.Forecast; f.UsedBytes != 12e6 || math.Abs(*f.DaysToFull-3) > 0.01 {
 		t.Errorf("%+v", f)
 	}
-	expect(t, []string{"size", after, "--nodes", "1", "--reserve", "0%"}, "1 node of 12.1 MB", "#memory_outside_keys")
+	expect(t, []string{"size", after, "--nodes", "1", "--headroom", "0%"}, "1 node of 12.1 MB", "#memory_outside_keys")
 	expect(t, []string{"size", after, "--node-memory", "5mb", "--empty-server", "1mb"}, "1 node of", "#memory_outside_keys")
 }
 
@@ -208,7 +208,7 @@ func TestDiffGates(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]int{"headroom > 2d": exitOK, "headroom > 4d": gate.ExitBroken} { // 200 of 500 kB, and 100 more a day
-		args := slices.Concat([]string{"diff", before, after, "--interval", "1d", "--gate", text}, bareNode, []string{"--reserve", "50%"})
+		args := slices.Concat([]string{"diff", before, after, "--interval", "1d", "--gate", text}, bareNode, []string{"--headroom", "50%"})
 		if code, _, stderr := analyze(t, "", args...); code != want {
 			t.Errorf("%s: exit %d, want %d: %s", text, code, want, stderr)
 		}
@@ -227,7 +227,7 @@ func TestSizeAnswersForGivenNodes(t *testing.T) {
 		t.Errorf("exit %d: %s", code, stdout)
 	}
 	tagged := writeKeys(t, append(numbered("job:{mail}:%d", 950, 1000), numbered("user:%d", 100, 1000)...))
-	expect(t, []string{"size", tagged, "--shards", "3", "--reserve", "50%", "--empty-server", "0", "--key-overhead", "0"}, "3 nodes of 1.9", "{mail}")
+	expect(t, []string{"size", tagged, "--nodes", "3", "--headroom", "50%", "--empty-server", "0", "--key-overhead", "0"}, "3 nodes of 1.9", "{mail}")
 	expect(t, append([]string{"size", tagged}, bareNode...), "{mail}", "#slot_just_fits")
 }
 

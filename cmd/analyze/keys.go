@@ -201,19 +201,14 @@ const (
 )
 
 func newKeys(p *program) *cobra.Command {
-	return p.countingCommand(&cobra.Command{
+	o := &keysOptions{nodes: nodeCounts{3}}
+	cmd := &cobra.Command{
 		Use:     "keys INPUT...",
 		Short:   "Show slot skew and its cause, and memory by key pattern",
 		Long:    keysLong,
 		Example: keysExamples,
-	})
-}
-
-// countingCommand adds the flags and the action to a command that reports sums
-// over its inputs. It returns that command.
-func (p *program) countingCommand(cmd *cobra.Command) *cobra.Command {
-	o := &keysOptions{nodes: nodeCounts{3}}
-	cmd.Args = requireInput
+		Args:    requireInput,
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.nodesSet = cmd.Flags().Changed("nodes")
 		o.topSet = cmd.Flags().Changed("top")

@@ -173,7 +173,7 @@ var shortHelp = cli.Help{
 
 // doing names the work of each command that can take long, for the live line.
 var doing = map[string]string{
-	"keys": "analyzing", "merge": "merging", "top": "ranking the keys", "latency": "asking the servers",
+	"keys": "analyzing", "top": "ranking the keys", "latency": "asking the servers",
 	"templates": "finding the patterns", "size": "sizing", "cache": "simulating caches", "diff": "comparing",
 	"balance": "balancing", "plan": "planning", "record": "recording", "fit": "fitting a workload",
 	"dump": "reading", "anonymize": "reading", "schemes": "comparing the schemes", "claims": "checking the claims",
@@ -228,15 +228,12 @@ Without a command, analyze FILE and analyze redis://HOST:PORT mean analyze keys.
 		return app.Usage(cli.SeeHelp(cmd, fault))
 	})
 	root.SuggestionsMinimumDistance = human.MaxTypos
-	cli.AddCommands(root, "Find a problem", newKeys(p), newMerge(p), newTop(p), newLatency(p), newTemplates(p))
+	cli.AddCommands(root, "Find a problem", newKeys(p), newTop(p), newLatency(p), newTemplates(p))
 	cli.AddCommands(root, "Plan memory", newSize(p), newCache(p), newDiff(p))
 	cli.AddCommands(root, "Move slots", newBalance(p), newPlan(p))
 	cli.AddCommands(root, "Record and export", newRecord(p), newFit(p), newDump(p), newAnonymize(p))
 	cli.AddCommands(root, "Studies", newSchemes(p), newClaims(p))
 	acceptAddresses(root)
-	cli.AcceptSpellings(root, map[string]string{
-		"warm-up": "warmup", "out": "output", "reserve": "headroom", "rate-reserve": "rate-headroom", "shards": "nodes", "slo": "gate",
-	})
 	docs.AddTopics(root, app.Usagef)
 	cli.AddMan(root, app.Usagef)
 	cli.AddHelp(root, shortHelp)

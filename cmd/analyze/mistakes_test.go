@@ -32,3 +32,22 @@ func TestSeveralSizesLeadToKeys(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, messages)
 	}
 }
+
+func TestAGuessedNameLeadsToTheRealOne(t *testing.T) {
+	for line, want := range map[string]string{
+		"size x --reserve 10%":      "did you mean --headroom?",
+		"size x --rate-reserve 10%": "did you mean --rate-headroom?",
+		"keys x --shards 3":         "did you mean --nodes?",
+		"latency x --slo p99<1ms":   "did you mean --gate?",
+		"cache x --warm-up 10%":     "did you mean --warmup?",
+		"fit x --output y":          "did you mean --out?",
+		"anonymize x --seed y":      "--secret",
+		"anonymize x --output csv":  "--format csv",
+		"merge a.part --by bytes":   "analyze keys node1.part",
+	} {
+		code, _, messages := analyze(t, "", strings.Fields(line)...)
+		if code != exitUsage || !strings.Contains(messages, want) {
+			t.Errorf("%s: exit code %d, want %q in: %s", line, code, want, messages)
+		}
+	}
+}

@@ -15,7 +15,7 @@ import (
 func TestVersion1StaysReadable(t *testing.T) {
 	testkit.Long(t)
 	const part = "testdata/version1.part"
-	code, stdout, stderr := analyze(t, "", "merge", part, "--format", "json", "--slots", "1024", "--top", "4")
+	code, stdout, stderr := analyze(t, "", "keys", part, "--format", "json", "--slots", "1024", "--top", "4")
 	if code != exitOK {
 		t.Fatalf("exit %d: %s", code, stderr)
 	}

@@ -34,7 +34,7 @@ var reportCases = []reportCase{
 	{"keys-none", "keys empty.rdb"},
 	{"keys-groups", "keys new.rdb --group-by user:* --group-by cart:* --gate user:*:bytes<1GB"},
 	{"", "keys --target SERVER"},
-	{"merge", "merge most.part --top 2"},
+	{"keys-part", "keys most.part --top 2"},
 	{"top", "top new.rdb --top 3"},
 	{"top-groups", "top new.rdb --top 2 --group-by user:* --group-by cart:* --gate largest<1MB"},
 	{"templates", "templates new.rdb --top 2"},
@@ -53,7 +53,7 @@ var reportCases = []reportCase{
 // filterPlaces holds the place of the last released column in csv-summary and csv. Unlike the
 // golden files, it never changes.
 var filterPlaces = map[string][2]int{
-	"keys": {14, 15}, "merge": {14, 15}, "top": {17, 14}, "templates": {14, 35}, "diff": {23, 15}, "size": {20, 12}, "cache": {17, 16}, "plan": {18, 19},
+	"keys": {14, 15}, "top": {17, 14}, "templates": {14, 35}, "diff": {23, 15}, "size": {20, 12}, "cache": {17, 16}, "plan": {18, 19},
 }
 
 func readFile(t *testing.T, path string) string {

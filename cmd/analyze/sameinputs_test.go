@@ -108,7 +108,7 @@ func TestLogsOfDifferentLengthsShowAnEvenCluster(t *testing.T) {
 	expect(t, append([]string{"plan", "--nodes", "3", "--by", "ops", "--format", "json"}, logs...), `"slots_moved":0,`, note)
 	expect(t, append([]string{"size", writeKeys(t, keys), "--node-memory", "1gb", "--node-rate", "500"}, logs...), "897.5 ops/s")
 	parts := lists.Map(logs, func(log string) string { return writeFile(t, "part", expect(t, []string{"keys", "--partial", log})) })
-	expect(t, append([]string{"merge", "--format", "json"}, parts...), `"kind":"different_times"`)
+	expect(t, append([]string{"keys", "--format", "json"}, parts...), `"kind":"different_times"`)
 }
 
 func TestAReplicaBesideItsPrimaryCountsOnce(t *testing.T) {
@@ -160,7 +160,7 @@ func TestAMissingNodeIsInEveryOutput(t *testing.T) {
 	week := writeFile(t, "week.json", expect(t, []string{"diff", most, all, "--interval", "1 week", "--format", "json"}))
 	expect(t, []string{"size", all, "--node-memory", "8g", "--growth", week}, "#growth_in_doubt", "OLD: "+doubt)
 	rest := writeKeys(t, shard(keys, 2, 3))
-	if text := expect(t, []string{"merge", part, rest, "--format", "json"}); strings.Contains(text, "input_doubts") {
+	if text := expect(t, []string{"keys", part, rest, "--format", "json"}); strings.Contains(text, "input_doubts") {
 		t.Error("the doubt stays although the node was added")
 	}
 }

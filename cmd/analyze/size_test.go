@@ -20,7 +20,7 @@ import (
 )
 
 // bareNode describes nodes with room for 1 MB of keys.
-var bareNode = []string{"--node-memory", "1mb", "--reserve", "0%", "--empty-server", "0", "--key-overhead", "0"}
+var bareNode = []string{"--node-memory", "1mb", "--headroom", "0%", "--empty-server", "0", "--key-overhead", "0"}
 
 func numbered(pattern string, n, bytes int) (keys []stored) {
 	for i := range n {
@@ -86,13 +86,13 @@ func TestSizePrintsATestThatFitsItsNodes(t *testing.T) {
 	for flags, want := range map[string][]string{
 		"--node-memory 1gb":                   {fit + " -o sized.yaml", capacity},
 		"--node-memory 1gb --server valkey-9": {fit + " --server valkey-9 -o sized.yaml", capacity},
-		"--node-memory 4.5mb --reserve 0%":    {fit + " -o sized.yaml", capacity + " -c 8"},
+		"--node-memory 4.5mb --headroom 0%":    {fit + " -o sized.yaml", capacity + " -c 8"},
 	} {
 		if got := sizeOf(t, append(strings.Fields(flags), dump)...).Commands; !slices.Equal(got, want) {
 			t.Errorf("%s: the commands are %q, want %q", flags, got, want)
 		}
 	}
-	expect(t, []string{"size", dump, "--node-memory", "3.85mb", "--reserve", "0%"}, "raise maxmemory")
+	expect(t, []string{"size", dump, "--node-memory", "3.85mb", "--headroom", "0%"}, "raise maxmemory")
 	expect(t, []string{"size", dump, "--node-memory", "1gb", "--nodes", "2"}, "Test it on 2 such nodes", "!raise maxmemory")
 }
 
@@ -115,7 +115,7 @@ func TestSizePrintsStepsThatPlaceTheSlots(t *testing.T) {
 			keys = append(keys, stored{name: name, bytes: 6e6})
 		}
 	}
-	commands := sizeOf(t, writeKeys(t, keys), "--node-memory", "10mb", "--reserve", "0%").Commands
+	commands := sizeOf(t, writeKeys(t, keys), "--node-memory", "10mb", "--headroom", "0%").Commands
 	if len(commands) != 4 {
 		t.Fatalf("the commands are %q, want two before the usual two", commands)
 	}
@@ -177,7 +177,7 @@ func TestSizeRefuses(t *testing.T) {
 		"--node-memory 1gb " + keys:              "given twice",
 		"--node-memory 4mb":                      "a smaller --empty-server",
 		"--node-memory lots":                     "want bytes",
-		"--node-memory 1gb --reserve 100%":       "--headroom",
+		"--node-memory 1gb --headroom 100%":       "--headroom",
 		"--node-memory 1gb --growth 2":           "want percent",
 		"--node-memory 1gb --growth -5%":         "--growth",
 		"--node-memory 1gb --growth " + keys:     "want the output of analyze diff",

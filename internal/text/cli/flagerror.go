@@ -23,6 +23,11 @@ var wanted = map[string]string{
 	"float64": "a number", "float64Slice": "numbers, separated by commas", "stringSlice": "values, separated by commas",
 }
 
+// flagsMeant leads from words that people guess to flags that no similar spelling would find.
+var flagsMeant = map[string]string{
+	"output": "out", "rate-reserve": "rate-headroom", "reserve": "headroom", "shards": "nodes", "slo": "gate",
+}
+
 // passwordFlags holds the flags with which other programs take a password.
 var passwordFlags = []string{"a", "auth", "authenticate", "pass", "password"}
 
@@ -36,6 +41,9 @@ func FlagError(flags *pflag.FlagSet, err error) error {
 		if slices.Contains(passwordFlags, unknown.GetSpecifiedName()) && flags.Lookup(name) == nil && flags.Lookup("password-file") != nil {
 			return errors.New("no flag takes a password, since other users could see it: " +
 				"use --password-file, or REDISCLI_AUTH in the environment")
+		}
+		if meant := flags.Lookup(flagsMeant[name]); meant != nil && !meant.Hidden {
+			return fmt.Errorf("unknown flag --%s: did you mean --%s?", name, meant.Name)
 		}
 		return human.SuggestFlag(flags, err)
 	}

@@ -134,7 +134,7 @@ func (o *options) try(ctx context.Context, servers trial.Servers, kind, mode str
 	if _, err := trial.Run(ctx, trial.Program("analyze"), "fit", folder, "-o", workload); err != nil {
 		return errors.Join(failure, err)
 	}
-	fitted, err := load(ctx, servers, dir, "run", "-w", workload, "--duration", o.duration.String(), "--warm-up", "0s")
+	fitted, err := load(ctx, servers, dir, "run", "-w", workload, "--duration", o.duration.String(), "--warmup", "0s")
 	if err != nil {
 		return errors.Join(failure, err)
 	}

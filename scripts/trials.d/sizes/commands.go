@@ -96,7 +96,7 @@ func (r round) propose(ctx context.Context, dump string) (answer *size.Report, m
 		answer = &size.Report{}
 		memory = strconv.Itoa(int(1.5 * (nodeBaseBytes + share*keys.Bytes)))
 		_, err = trial.RunJSON(ctx, answer, trial.Program("analyze"), "size", dump, "--format", "json", "--node-memory", memory,
-			"--empty-server", strconv.Itoa(nodeBaseBytes), "--reserve", "33%")
+			"--empty-server", strconv.Itoa(nodeBaseBytes), "--headroom", "33%")
 		if err == nil {
 			break
 		}

@@ -91,10 +91,6 @@ func TestPartsGiveTheSameOutputAsFiles(t *testing.T) {
 			}
 		})
 	}
-	want, _ := analyzeOK(t, "", append([]string{"keys"}, inputs...)...)
-	if code, got, stderr := analyze(t, "", append([]string{"merge"}, parts...)...); code != exitOK || got != want {
-		t.Errorf("merge: exit %d: %s%s", code, stderr, got)
-	}
 }
 
 // unpacked returns the uncompressed text of a part.
@@ -127,7 +123,7 @@ func TestPartsWithoutNames(t *testing.T) {
 			}
 		}
 	}
-	code, text, stderr := analyze(t, "", append([]string{"merge", "--by", "bytes", "--details"}, parts...)...)
+	code, text, stderr := analyze(t, "", append([]string{"keys", "--by", "bytes", "--details"}, parts...)...)
 	if code != exitOK || !strings.Contains(text, "- note: ") || !strings.Contains(text, "(no name, slot ") {
 		t.Errorf("exit %d: %s%s", code, stderr, text)
 	}
@@ -188,7 +184,7 @@ func TestUnusablePartsAreSkipped(t *testing.T) {
 		{"not a summary file", []string{write("page.part", "<!doctype html><html>")}, "an XML or HTML page"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			code, stdout, stderr := analyze(t, "", append([]string{"merge", parts[0]}, test.args...)...)
+			code, stdout, stderr := analyze(t, "", append([]string{"keys", parts[0]}, test.args...)...)
 			if code != exitFailed || !strings.Contains(stderr, test.wants) {
 				t.Errorf("exit %d, want %q: %s", code, test.wants, stderr)
 			}
