@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/output"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -117,7 +118,7 @@ type comparisonOptions struct {
 	gateOptions
 	names   []string
 	primary string
-	metric  *compare.Metric // parsed from --primary; nil selects the default
+	metric  *assess.Metric // parsed from --primary; nil selects the default
 }
 
 func (o *comparisonOptions) registerNames(f *pflag.FlagSet) {

@@ -39,7 +39,7 @@ func (o *compatCommand) partsOfTests(specs []*workloads.Spec) ([]assess.Parts, e
 		all = all.Plus(tests[i])
 	}
 	for _, g := range gates {
-		if m := assess.Named(g.Metric.Name); !all.Has(m) {
+		if m := g.Metric; !all.Has(m) {
 			return nil, app.Usagef("--gate %q: in the tests of this line, %s", g.Text, all.WhyNot(m))
 		}
 	}

@@ -23,7 +23,7 @@ import (
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/compare"
+	"slotbench/results/assess"
 	"slotbench/workloads"
 )
 
@@ -100,7 +100,7 @@ midway, and stops the cluster. Several systems get a column each.
 	cli.AddMan(root, app.Usagef)
 	cli.AddHelp(root, shortHelp(root.Flags()))
 	cli.Complete(root, "workload", workloads.Names()...)
-	cli.Complete(root, "primary", lists.Map(compare.Metrics, func(m *compare.Metric) string { return m.Name })...)
+	cli.Complete(root, "primary", lists.Map(assess.Metrics, func(m *assess.Metric) string { return m.Name })...)
 	root.CompletionOptions.HiddenDefaultCmd = true
 	return root
 }

@@ -9,20 +9,21 @@ import (
 	"unicode"
 
 	"slotbench/internal/text/gate"
+	"slotbench/results/assess"
 )
 
 // benchUnits maps our units to those of the Go benchmark format. benchstat
 // prints ns as sec.
-var benchUnits = map[Unit]struct {
+var benchUnits = map[gate.Unit]struct {
 	name   string
 	factor float64
 }{
-	PerSecond: {"op/s", 1},
-	Micros:    {"ns/op", 1e3},
-	CPUMicros: {"cpu-ns/op", 1e3},
-	Seconds:   {"ns/op", 1e9},
-	Millis:    {"ns/op", 1e6},
-	Bytes:     {"B", 1},
+	gate.PerSecond: {"op/s", 1},
+	gate.Micros:    {"ns/op", 1e3},
+	gate.CPUMicros: {"cpu-ns/op", 1e3},
+	gate.Seconds:   {"ns/op", 1e9},
+	gate.Millis:    {"ns/op", 1e6},
+	gate.Bytes:     {"B", 1},
 
 	gate.IterationCPUMicros: {"cpu-ns/op", 1e3}, // the Go format calls each repetition of a benchmark an op
 }
@@ -52,13 +53,13 @@ func (c *Comparison) writeBenchmarks(out io.Writer) {
 			if refused != "" {
 				fmt.Fprintf(out, "# %s: no throughput, %s\n", benchValue(run.Path), benchValue(refused))
 			}
-			for _, m := range Metrics {
+			for _, m := range assess.Metrics {
 				if refused != "" && m.Name == "throughput" {
 					continue
 				}
 				value, ok := m.Value(run.Record)
 				unit, known := benchUnits[m.Unit]
-				if !ok || (m.def.OnlyColumn && m.Name != c.Primary) || ((!known || m.def.Hidden) && !m.def.IsAppended()) {
+				if !ok || (m.OnlyColumn && m.Name != c.Primary) || ((!known || m.Hidden) && !m.IsAppended()) {
 					continue
 				}
 				fmt.Fprintf(out, "Benchmark%s/%s %d %s %s\n", benchName(c.benchmark(run)), benchName(m.Title),

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/testkit"
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 // TestIntervalsCoverDespiteEarlyEnds counts how often the interval at which a
@@ -59,7 +60,7 @@ func TestGateJudgesThePrintedFigure(t *testing.T) {
 		rec.Totals.Response = results.Latency{Count: 4, P99: float64(nanos[3]) / 1e3}
 		side.runs = append(side.runs, Run{Record: rec})
 	}
-	side.figures([]*Metric{knownMetric("p99")}, 0)
+	side.figures([]*assess.Metric{knownMetric("p99")}, 0)
 	c := &Comparison{Sides: []Summary{side}}
 	gates, err := ParseGates([]string{"p99 < 1us"})
 	if err != nil {

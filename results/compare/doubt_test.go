@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/testkit"
 	"slotbench/results"
@@ -75,26 +76,26 @@ func TestEachMetricIsJudgedByItsOwnEvidence(t *testing.T) {
 		want    map[string]string // causes by metric
 	}{
 		"noise in the tail": {changes{openLoop, noisy(8)},
-			map[string]string{"p99": ByNoise, "p50": "", "undisturbed.p99": "", "throughput": "", "cpu": "", "memory": ""}},
+			map[string]string{"p99": assess.ByNoise, "p50": "", "undisturbed.p99": "", "throughput": "", "cpu": "", "memory": ""}},
 		"noise that changed nothing":    {changes{openLoop, noisy(1.1)}, map[string]string{"p99": ""}},
 		"a stall longer than any noise": {changes{openLoop, noisy(5000), stalled}, map[string]string{"p99": ""}},
-		"threads that waited":           {changes{crowded(new(0.4))}, map[string]string{"throughput": ByNoise, "p99": ByNoise, "cpu": ""}},
+		"threads that waited":           {changes{crowded(new(0.4))}, map[string]string{"throughput": assess.ByNoise, "p99": assess.ByNoise, "cpu": ""}},
 		"threads that did not wait":     {changes{crowded(new(0.02))}, map[string]string{"throughput": "", "p99": ""}},
-		"waits that are unknown":        {changes{crowded(nil)}, map[string]string{"throughput": ByNoise}},
-		"a late load generator":         {changes{openLoop, late}, map[string]string{"p99": ByLoadgen, "p50": "", "throughput": ""}},
-		"a busy load generator":         {changes{closedLoop, clientBound}, map[string]string{"throughput": ByLoadgen, "memory": ""}},
+		"waits that are unknown":        {changes{crowded(nil)}, map[string]string{"throughput": assess.ByNoise}},
+		"a late load generator":         {changes{openLoop, late}, map[string]string{"p99": assess.ByLoadgen, "p50": "", "throughput": ""}},
+		"a busy load generator":         {changes{closedLoop, clientBound}, map[string]string{"throughput": assess.ByLoadgen, "memory": ""}},
 		"too few connections":           {changes{fewConnections}, map[string]string{"p99": assess.ByConnections, "service.p99": "", "cpu": ""}},
-		"errors":                        {changes{failed}, map[string]string{"p99": ByErrors, "memory": ByErrors, "errors": ""}},
+		"errors":                        {changes{failed}, map[string]string{"p99": assess.ByErrors, "memory": assess.ByErrors, "errors": ""}},
 	} {
 		rec := changed(changed(side("A", 1, 1), 1, withNode), 1, c.changes...).Runs[0].Record
 		for metric, want := range c.want {
-			if got := knownMetric(metric).Doubt(rec); got.Cause != want {
+			if got := lists.ValueOr(assess.Run(rec).Figure(metric).Doubt(), assess.Caveat{}); got.Cause != want {
 				t.Errorf("%s: %s has the doubt %+v, want the cause %q", name, metric, got, want)
 			}
 		}
 	}
 	rec := changed(side("A", 1, 1), 1, openLoop, noisy(8)).Runs[0].Record
-	if got := knownMetric("p99").Doubt(rec).Factor; math.Abs(got-8) > 1e-9 {
+	if got := delayIn(assess.Run(rec).Figure("p99")).High; math.Abs(got-8) > 1e-9 {
 		t.Errorf("noise that multiplied p99 by 8 has the factor %g", got)
 	}
 }

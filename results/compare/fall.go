@@ -10,7 +10,7 @@ import (
 // estimate, if all runs of the baseline are above all of the other side.
 
 // fallOf returns such a change, or false. Its interval spans all pairs of runs, and it has no p value.
-func fallOf(base, other *Summary, m *Metric) (_ Change, fell bool) {
+func fallOf(base, other *Summary, m *assess.Metric) (_ Change, fell bool) {
 	before, _, lacking := base.logs(m)
 	after, _, _ := other.logs(m)
 	if lacking != "" || len(after) < other.Runs || min(base.Runs, other.Runs) < MinRuns || !slices.Contains(after, 0) {

@@ -85,7 +85,7 @@ func TestGatesOnOutcomes(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}
-	if knownMetric("outcome.lock_taken") != knownMetric("outcome.Lock-Taken") {
+	if knownMetric("outcome.lock_taken").Name != knownMetric("outcome.Lock-Taken").Name {
 		t.Error("two spellings give two metrics, which a trend would list twice")
 	}
 }

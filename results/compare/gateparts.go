@@ -18,7 +18,7 @@ func parseScoped(part, unscoped string) (Gate, error) {
 	if err != nil {
 		return Gate{}, err
 	}
-	if !g.Metric.def.HasPhases() {
+	if !g.Metric.HasPhases() {
 		return Gate{}, fmt.Errorf("gate %q: %s is measured only for the whole run", assess.Scoped(part, g.Text), g.Metric.Name)
 	}
 	return g.in(part), nil
@@ -27,15 +27,15 @@ func parseScoped(part, unscoped string) (Gate, error) {
 // in returns a gate on the whole run for one of its parts.
 func (g Gate) in(part string) Gate {
 	g.Text = assess.Scoped(part, g.Text)
-	g.Metric = newMetric(g.Metric.def.In(part))
+	g.Metric = g.Metric.In(part)
 	return g
 }
 
 // namingPhase returns the result of a gate on the whole of some runs, with the phase that is furthest
 // beyond its limit. judge judges a gate on the same runs. Rates and counts differ between phases by design.
 func (g Gate) namingPhase(r GateResult, runs []*results.Record, judge func(Gate) GateResult) GateResult {
-	isAlikeInPhases := g.Metric.def.HasPhases() && (g.Relative || r.Unit == Micros || r.Unit == Share)
-	if !isAlikeInPhases || g.Metric.def.Whole() != g.Metric.def || r.Value == nil || len(runs) == 0 || len(runs[0].Phases) < 2 {
+	isAlikeInPhases := g.Metric.HasPhases() && (g.Relative || r.Unit == gate.Micros || r.Unit == gate.Share)
+	if !isAlikeInPhases || g.Metric.Whole() != g.Metric || r.Value == nil || len(runs) == 0 || len(runs[0].Phases) < 2 {
 		return r
 	}
 	var worst *GateResult
@@ -46,7 +46,7 @@ func (g Gate) namingPhase(r GateResult, runs []*results.Record, judge func(Gate)
 		scoped := g.in(phase.Name)
 		own := judge(scoped)
 		isBeyond := own.Value != nil && !g.plain().Keeps(*own.Value) && (own.Outcome == Broken || !g.Relative)
-		if isBeyond && scoped.Metric.def.WhyTooFew(runs, true) == "" && (worst == nil || (*own.Value > *worst.Value) == g.Less) {
+		if isBeyond && scoped.Metric.WhyTooFew(runs, true) == "" && (worst == nil || (*own.Value > *worst.Value) == g.Less) {
 			worst = &own
 		}
 	}
@@ -76,7 +76,7 @@ func (t Test) parts() (all assess.Parts, known bool) {
 // mayHave reports whether a test has the part that a gate names, or has no run that would tell.
 func (t Test) mayHave(g Gate) bool {
 	parts, known := t.parts()
-	return !known || parts.Has(g.Metric.def)
+	return !known || parts.Has(g.Metric)
 }
 
 // checkParts returns an error for a gate on a part that no test of a suite has.
@@ -90,8 +90,8 @@ func checkParts(tests []Test, gates []Gate) error {
 		all = all.Plus(parts)
 	}
 	for _, g := range gates {
-		if !all.Has(g.Metric.def) {
-			return fmt.Errorf("--gate %q: in these tests, %s", g.Text, all.WhyNot(g.Metric.def))
+		if !all.Has(g.Metric) {
+			return fmt.Errorf("--gate %q: in these tests, %s", g.Text, all.WhyNot(g.Metric))
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/combine"
 	"slotbench/results/tables"
 )
@@ -50,10 +51,10 @@ func inTurns(base, other *Summary) (a, b []*results.Record, ok bool) {
 
 // poolOf returns a function that computes the metric m from the sums of several
 // runs.
-func poolOf(m *Metric, runs []*results.Record) (combine.Pool, error) {
-	if share, histogram := m.def.Percentile(); histogram != nil {
+func poolOf(m *assess.Metric, runs []*results.Record) (combine.Pool, error) {
+	if share, histogram := m.Percentile(); histogram != nil {
 		times := lists.Map(runs, func(r *results.Record) combine.Times {
-			return combine.Times{Latency: m.def.Latency(r), Histogram: histogram(r)}
+			return combine.Times{Latency: m.Latency(r), Histogram: histogram(r)}
 		})
 		if share == 0 {
 			return combine.MeanLatency(times), nil
@@ -69,7 +70,7 @@ func poolOf(m *Metric, runs []*results.Record) (combine.Pool, error) {
 	weights, values := make([]float64, len(runs)), make([]float64, len(runs))
 	for i, r := range runs {
 		values[i], _ = m.Value(r)
-		switch m.def.Whole().Name {
+		switch m.Whole().Name {
 		case "throughput", "achieved-rate", "iteration.rate":
 			weights[i] = r.Totals.Seconds
 		case "cpu":
@@ -162,7 +163,7 @@ func (c *Comparison) lengthWarnings() notice.List {
 
 // pooled sets f to the figure for the turns of all runs combined, provided that
 // at least MinRuns runs were measured in turns.
-func (s *Summary) pooled(m *Metric, f *Figure, seed uint64) {
+func (s *Summary) pooled(m *assess.Metric, f *Figure, seed uint64) {
 	runs, _, ok := inTurns(s, s)
 	if !ok || len(runs) < MinRuns {
 		return
@@ -223,9 +224,13 @@ func (c *Comparison) disturbance() string {
 		runs = append(runs, records(side.runs)...)
 	}
 	noisy := slices.DeleteFunc(slices.Clone(runs), func(rec *results.Record) bool {
-		return rec.Turns == nil || c.usualPrimary().Doubt(rec).Cause != ByNoise
+		if rec.Turns == nil {
+			return true
+		}
+		doubt := assess.Run(rec).Figure(c.usualPrimary().Name).Doubt()
+		return doubt == nil || doubt.Cause != assess.ByNoise
 	})
-	if !Often(len(noisy), len(runs)) {
+	if !assess.Often(len(noisy), len(runs)) {
 		return ""
 	}
 	worst := slices.MaxFunc(noisy, func(a, b *results.Record) int { return cmp.Compare(a.TakenShare(), b.TakenShare()) })

@@ -34,11 +34,11 @@ var perIteration = map[string]string{
 
 // whyUnequalWork says why the requests or iterations that a metric counts are not the same work in
 // two runs, and what to do. It returns "" if they are, and for other metrics.
-func whyUnequalWork(m *Metric, a, b *results.Record) string {
+func whyUnequalWork(m *assess.Metric, a, b *results.Record) string {
 	if part, _ := assess.CutScope(m.Name); strings.Contains(m.Name, "iteration.") && !isIterationOf(a, part) {
 		return unequalMix(a, b)
 	}
-	instead, countsRequests := perIteration[m.def.Whole().Name]
+	instead, countsRequests := perIteration[m.Whole().Name]
 	if !countsRequests {
 		return ""
 	}
@@ -138,13 +138,13 @@ const idleMicrosPerSec = 4000
 
 // doubtOfIdleWork returns the doubt about a rise of the CPU time per iteration. Both sides include the work of
 // idle nodes, so the cost of the iteration itself has risen by more, and by much more at a low rate.
-func (change *Change) doubtOfIdleWork(m *Metric, base *Summary) gate.Doubt {
+func (change *Change) doubtOfIdleWork(m *assess.Metric, base *Summary) gate.Doubt {
 	if m.Name != "iteration.cpu" || change.Interval == nil || change.Interval.High <= 1 {
 		return gate.Doubt{}
 	}
 	const why = "at this rate, the work of idle servers may hide a larger rise; raise --rate"
 	rec := base.runs[0].Record
-	each, _ := m.def.Value(rec)
+	each, _ := m.Value(rec)
 	idleShare := idleMicrosPerSec * float64(rec.NodesAtStart()) / (each * rec.Totals.Iterations.All.PerSec)
 	if idleShare >= 1 {
 		return gate.NoPass(why)

@@ -14,7 +14,7 @@ type margin struct {
 	noRatio   bool // the ratio of the two values means nothing
 }
 
-func marginOf(base, other *Summary, m *Metric) margin {
+func marginOf(base, other *Summary, m *assess.Metric) margin {
 	from, to := base.qualified(m).Only(assess.Caveat.IsOwn), other.qualified(m).Only(assess.Caveat.IsOwn)
 	why := func(s *Summary, f assess.Figure) string {
 		if len(f.Caveats) == 0 {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"slotbench/results"
+	"slotbench/results/assess"
 )
 
 func TestLowerBoundsOfAnObservedMigration(t *testing.T) {
@@ -24,8 +25,8 @@ func TestLowerBoundsOfAnObservedMigration(t *testing.T) {
 			Integrity:  &results.Integrity{Slots: 1, Keys: 1},
 		}
 		var bounds []string
-		for _, m := range Metrics {
-			if m.IsLowerBound(rec) && m.Name != "during.p50" && m.Name != "during.max" {
+		for _, m := range assess.Metrics {
+			if assess.Run(rec).Figure(m.Name).Kind == assess.AtLeast && m.Name != "during.p50" && m.Name != "during.max" {
 				bounds = append(bounds, m.Name)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/base/dist"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/combine"
 )
 
@@ -22,13 +23,13 @@ type Pooled struct {
 
 // Pool returns a metric of the runs, which are in the order of their rounds. It
 // returns an error unless every run has a value.
-func Pool(m *Metric, runs []*results.Record) (*Pooled, error) {
+func Pool(m *assess.Metric, runs []*results.Record) (*Pooled, error) {
 	if len(runs) == 0 {
 		return nil, errors.New("there is no run")
 	}
 	for _, run := range runs {
 		if _, ok := m.Value(run); !ok {
-			return nil, errors.New(m.def.Explained("a run has no "+m.Title, run))
+			return nil, errors.New(m.Explained("a run has no "+m.Title, run))
 		}
 	}
 	value, err := poolOf(m, runs)

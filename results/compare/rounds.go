@@ -11,12 +11,12 @@ import (
 // that of Pooled.Over, in which whatever slows both points in a round cancels out.
 type Rounds struct {
 	*Pooled
-	metric  *Metric
+	metric  *assess.Metric
 	summary Summary
 }
 
 // NewRounds returns the rounds of a side. It returns an error unless every run has a value of the metric.
-func NewRounds(m *Metric, side Side) (*Rounds, error) {
+func NewRounds(m *assess.Metric, side Side) (*Rounds, error) {
 	runs := records(side.Runs)
 	pooled, err := Pool(m, runs)
 	if err != nil {

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -115,7 +116,8 @@ func noticesOf(rec *results.Record) (all []sharedNotice) {
 	case assess.OnlyInterrupted(rec):
 	case status == results.Errors:
 		errorKinds := strings.Join(slices.Sorted(maps.Keys(rec.Totals.ErrorKinds)), ", ")
-		all = append(all, sharedNotice{Notice: tables.VerdictKinds[status].New(Failure(rec)).About(errorKinds), verdict: status})
+		failure := cmp.Or(assess.Run(rec).Failure(), rec.Counters.Dispute(results.FigureRequests))
+		all = append(all, sharedNotice{Notice: tables.VerdictKinds[status].New(failure).About(errorKinds), verdict: status})
 	case rec.Verdict.Cause != "" && (status == results.ClientBound || status == results.Unsteady):
 		verdict := results.ClientBound + " or " + results.Unsteady
 		advice := "; use a quieter machine"

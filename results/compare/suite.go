@@ -177,7 +177,7 @@ func (c *Comparison) badness() []float64 {
 	hasBase := len(c.Unmeasured) == 0 || c.Unmeasured[0].Index > 0
 	for _, p := range c.Against {
 		if change := p.Primary(); (change.Ratio > 0 || change.Interval != nil) && hasBase {
-			factor = max(factor, knownMetric(c.Primary).worseBy(change.Ratio))
+			factor = max(factor, worseBy(knownMetric(c.Primary), change.Ratio))
 			if change.Outcome == Worse {
 				shown = 1
 			}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -135,14 +136,14 @@ func TestGateText(t *testing.T) {
 		{compare.GateResult{Gate: "throughput > -3%", Metric: "throughput", Relative: true, Side: "after", Outcome: compare.Held,
 			Value: value(0.011), Interval: &compare.Interval{Low: -0.01, High: 0.02}, Limit: -0.03},
 			`gate "throughput > -3%" on after: passed: throughput +1.1 % (limit −3 %)`},
-		{compare.GateResult{Gate: "p99 < 2ms", Metric: "p99", Unit: compare.Micros, Outcome: compare.Broken, Value: value(2104), Limit: 2000},
+		{compare.GateResult{Gate: "p99 < 2ms", Metric: "p99", Unit: gate.Micros, Outcome: compare.Broken, Value: value(2104), Limit: 2000},
 			`gate "p99 < 2ms": failed: p99 2.10 ms (limit 2 ms)`},
 		{compare.GateResult{Gate: "p99 < +2.5%", Metric: "p99", Relative: true, Outcome: compare.CannotTell,
 			Value: value(0.03), Interval: &compare.Interval{Low: -0.01, High: 0.05}, Limit: 0.025, Why: "so"},
 			`gate "p99 < +2.5%": cannot tell: p99 +3.0 % (−1.0 % … +5.0 %; limit +2.5 %): so`},
-		{compare.GateResult{Gate: "throughput > 20k", Metric: "throughput", Unit: compare.PerSecond, Outcome: compare.Held, Value: value(20100), Limit: 20000},
+		{compare.GateResult{Gate: "throughput > 20k", Metric: "throughput", Unit: gate.PerSecond, Outcome: compare.Held, Value: value(20100), Limit: 20000},
 			`gate "throughput > 20k": passed: throughput 20,100/s (limit 20,000/s)`},
-		{compare.GateResult{Gate: "pause < 1s", Metric: "pause", Unit: compare.Millis, Outcome: compare.CannotTell, Limit: 1000, Why: "it was not measured"},
+		{compare.GateResult{Gate: "pause < 1s", Metric: "pause", Unit: gate.Millis, Outcome: compare.CannotTell, Limit: 1000, Why: "it was not measured"},
 			`gate "pause < 1s": cannot tell: it was not measured`},
 	} {
 		if got := GateText(test.gate); got != test.want {

@@ -61,8 +61,8 @@ func TestAComparisonsPageGivesTheAnswerFirst(t *testing.T) {
 
 func TestSideBars(t *testing.T) {
 	c := &compare.Comparison{Primary: "p99", Sides: []compare.Summary{
-		{Name: "a", Figures: []compare.Figure{{Metric: "p99", Unit: compare.Micros, Center: 500, Interval: &compare.Interval{Low: 400, High: 600}}}},
-		{Name: "b", Figures: []compare.Figure{{Metric: "p99", Unit: compare.Micros, Center: 1000, Interval: &compare.Interval{Low: 900, High: 9000}}}},
+		{Name: "a", Figures: []compare.Figure{{Metric: "p99", Unit: gate.Micros, Center: 500, Interval: &compare.Interval{Low: 400, High: 600}}}},
+		{Name: "b", Figures: []compare.Figure{{Metric: "p99", Unit: gate.Micros, Center: 1000, Interval: &compare.Interval{Low: 900, High: 9000}}}},
 		{Name: "c"},
 	}, Against: []compare.Pair{
 		{Changes: []compare.Change{{Metric: "p99", Primary: true, Ratio: 2, Outcome: compare.Worse}}},

@@ -120,7 +120,7 @@ func markOf(outcome string, ratio float64) string {
 }
 
 // gatesOn returns a gate that demands the least improvement, and one that allows the least worsening.
-func gatesOn(t *testing.T, m *compare.Metric) []compare.Gate {
+func gatesOn(t *testing.T, m *assess.Metric) []compare.Gate {
 	t.Helper()
 	texts := []string{m.Name + " < -0.01%", m.Name + " < +0.01%"}
 	if m.Higher {
@@ -134,7 +134,7 @@ func gatesOn(t *testing.T, m *compare.Metric) []compare.Gate {
 }
 
 // gatedOutcome returns Better if the first of gatesOn passes, Worse if the second fails, and otherwise "".
-func gatedOutcome(t *testing.T, c *compare.Comparison, m *compare.Metric) string {
+func gatedOutcome(t *testing.T, c *compare.Comparison, m *assess.Metric) string {
 	t.Helper()
 	switch judged := c.Judge(gatesOn(t, m)); {
 	case judged[0].Outcome == compare.Held:

@@ -12,7 +12,7 @@ import (
 func SystemName(rec *results.Record) string { return systemName(rec) }
 
 // MetricText returns the value of a metric with its unit.
-func MetricText(x float64, unit compare.Unit) string { return gate.Format(x, unit) }
+func MetricText(x float64, unit gate.Unit) string { return gate.Format(x, unit) }
 
 // LatencyText returns one of a latency's percentiles, marked if it is a lower bound.
 func LatencyText(l results.Latency, micros float64) string { return latencyText(l, micros) }

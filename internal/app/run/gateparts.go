@@ -38,7 +38,7 @@ func (s *Setup) checkParts(gates []compare.Gate) error {
 	}
 	parts, known := s.Parts()
 	for _, g := range gates {
-		if why := parts.WhyNot(assess.Named(g.Metric.Name)); known && why != "" {
+		if why := parts.WhyNot(g.Metric); known && why != "" {
 			return app.Usagef("--gate %q: %s", g.Text, why)
 		}
 	}

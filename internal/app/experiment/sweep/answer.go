@@ -54,7 +54,7 @@ func (p *Point) speaks() bool { return p.doubt == "" && p.hasInterval() }
 // isSound reports whether a point is a true figure of the whole setup: the servers,
 // the load generator and the machine together.
 func (p *Point) isSound() bool {
-	return p.hasInterval() && slices.Contains([]string{"", compare.ByNoise, compare.ByLoadgen, assess.ByConnections, ByCores}, p.doubt)
+	return p.hasInterval() && slices.Contains([]string{"", assess.ByNoise, assess.ByLoadgen, assess.ByConnections, ByCores}, p.doubt)
 }
 
 // where returns the points of a curve that match.

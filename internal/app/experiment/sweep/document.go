@@ -10,12 +10,12 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/bycommand"
-	"slotbench/results/compare"
 	"slotbench/results/overtime"
 	"slotbench/results/tables"
 )
@@ -131,7 +131,7 @@ func (r *Result) chart(metric string) plot.Curves {
 		Doubt: r.doubt(),
 	}
 	c.Description = c.Title + "; the tables hold the same numbers."
-	if m.Unit == compare.PerSecond {
+	if m.Unit == gate.PerSecond {
 		c.Y.Label = "ops/s"
 		if metric == "iteration.rate" {
 			c.Y.Label = "iterations/s"
@@ -184,7 +184,7 @@ func evenlySpaced(xs []float64) bool {
 
 // limitNames holds the words for the limits whose stored names would not be understood.
 var limitNames = map[string]string{
-	compare.ByNoise: "noise", assess.ByShared: "shared CPUs", compare.ByTurns: "short time slices", assess.ByThreads: "idle I/O threads",
+	assess.ByNoise: "noise", assess.ByShared: "shared CPUs", assess.ByTurns: "short time slices", assess.ByThreads: "idle I/O threads",
 }
 
 // doubt says what limited the hollow points.
@@ -208,7 +208,7 @@ func (p *Point) verdictText() string {
 		return "shared"
 	case assess.ByThreads:
 		return p.Verdict + ", idle threads"
-	case compare.ByTurns:
+	case assess.ByTurns:
 		return p.Verdict + ", short slices"
 	}
 	return cmp.Or(p.Verdict, "no run")

@@ -3,12 +3,12 @@ package sweep
 import (
 	"slices"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
-	"slotbench/results/compare"
 )
 
-// The values of Point.LimitedBy, beside the causes of a compare.Doubt: why a point
+// The values of Point.LimitedBy, beside the causes of an assess.Caveat: why a point
 // says nothing about the server's speed.
 const (
 	ByCores   = "cores"   // the servers have more threads than this machine has CPUs for them
@@ -37,7 +37,7 @@ var limitTexts = []limitText{
 }
 
 // setLimit says what limited a metric in the runs of a point.
-func (p *Point) setLimit(m *compare.Metric, runs assess.Runs, launched bool) {
+func (p *Point) setLimit(m *assess.Metric, runs assess.Runs, launched bool) {
 	often := func(has func(*assess.Assessment) bool) bool {
 		return assess.Often(len(runs)-len(slices.DeleteFunc(slices.Clone(runs), has)), len(runs))
 	}
@@ -45,7 +45,7 @@ func (p *Point) setLimit(m *compare.Metric, runs assess.Runs, launched bool) {
 	if doubt := runs.Figure(m.Name, 1).Doubt(); doubt != nil {
 		p.doubt = doubt.Cause
 	}
-	timed := m.Unit != compare.Bytes && m.Unit != compare.Share && !m.Unit.IsCPUTime()
+	timed := m.Unit != gate.Bytes && m.Unit != gate.Share && !m.Unit.IsCPUTime()
 	switch {
 	case p.doubt == "" && m.Name == "memory" && !launched:
 		p.doubt = ByHistory

@@ -63,8 +63,8 @@ type Experiment struct {
 	Options func(system int, values []string, besideReplicas bool) (run.Options, error)
 	Out     string // the folder that the user has named, which may hold the sweep's beginning; or ""
 	Rounds  int
-	Turn    *time.Duration  // nil: DefaultTurn, or whatever suits the points; 0: whole runs
-	Primary *compare.Metric // nil: throughput of closed loops, p99 of open ones
+	Turn    *time.Duration // nil: DefaultTurn, or whatever suits the points; 0: whole runs
+	Primary *assess.Metric // nil: throughput of closed loops, p99 of open ones
 	// Parse returns the sweep that a stored command line describes, without preparing it.
 	Parse func(command []string) (*Experiment, error)
 

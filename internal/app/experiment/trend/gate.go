@@ -59,13 +59,13 @@ func (s *Series) succeeds(other *Series) bool {
 
 // hasPart reports whether any run has the phase, command or iteration that a gate may name.
 func hasPart(runs []*results.Record, g compare.Gate) bool {
-	m := assess.Named(g.Metric.Name)
+	m := g.Metric
 	return slices.ContainsFunc(runs, func(rec *results.Record) bool { return assess.PartsOf(rec).Has(m) })
 }
 
 // whyNoPass names a run of the newest batch in which the target may be worse than it looked,
 // or returns "". Leaving such a run out would let the target pass on its better runs.
-func (s *Series) whyNoPass(m *compare.Metric) string {
+func (s *Series) whyNoPass(m *assess.Metric) string {
 	for i := s.newestBatch().First; i < len(s.Runs); i++ {
 		f := s.assessed[i].Figure(m.Name)
 		for _, c := range f.Caveats {
@@ -97,7 +97,7 @@ func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
 	}
 	slices.SortFunc(decided, func(a, b compare.GateResult) int { return cmp.Compare(worseSign(g)**a.Value, worseSign(g)**b.Value) })
 	typical, worst := decided[(len(decided)-1)/2], decided[len(decided)-1]
-	if g.Metric.IsWorstCase() {
+	if g.Metric.Longest {
 		undecided := lists.Find(all, func(r *compare.GateResult) bool { return r.Outcome == compare.CannotTell })
 		if undecided != nil && worst.Outcome == compare.Held {
 			return *undecided
@@ -152,7 +152,7 @@ func (s *Series) judgeChange(g compare.Gate) compare.GateResult {
 	breaking := max(limit, chance+min(limit, 0)) // a gate that demands an improvement is broken by its absence
 	scatter := fmt.Sprintf("single %s scatter up to %s", s.plural(), human.Change(math.Expm1(sign*chance)))
 	reading.Add(gate.NoPass(s.whyWorseRuns(mh, sign, expected.Baseline, limit, chance)))
-	reading.Add(gate.NoPass(assess.Named(g.Metric.Name).WhyNoPass(s.records[s.newestBatch().First:]...)))
+	reading.Add(gate.NoPass(g.Metric.WhyNoPass(s.records[s.newestBatch().First:]...)))
 	if worse <= breaking {
 		reading.Add(gate.NoFail(scatter + ", so this may be chance"))
 	}

@@ -3,7 +3,7 @@
 // runs of one night. It finds where the metrics of the batches changed, says what else
 // changed in the records there, and applies gates to the newest batches.
 //
-// Each metric is judged by its own evidence (compare.Metric.Doubt), so a noisy night may
+// Each metric is judged by its own evidence (assess.Figure.Doubt), so a noisy night may
 // lose its latencies and keep its memory.
 //
 // The runs' folders are its only database. It sends no load and changes no run.
@@ -92,7 +92,7 @@ type Change struct {
 
 // Options holds the choices of the user.
 type Options struct {
-	Metrics []*compare.Metric // nil: defaultMetrics
+	Metrics []*assess.Metric // nil: defaultMetrics
 	Gates   []compare.Gate
 }
 
@@ -118,11 +118,11 @@ func Analyse(stored Stored, o Options) *History {
 }
 
 // metrics returns the metrics to follow in these runs, including those of gates.
-func (o Options) metrics(records []*results.Record) (all []*compare.Metric) {
+func (o Options) metrics(records []*results.Record) (all []*assess.Metric) {
 	wanted := slices.Clone(o.Metrics)
 	if wanted == nil {
 		wanted = lists.Map(defaultMetrics, metricNamed)
-		wanted = slices.DeleteFunc(wanted, func(m *compare.Metric) bool { return !m.ShownFor(records) })
+		wanted = slices.DeleteFunc(wanted, func(m *assess.Metric) bool { return !m.ShownFor(records) })
 	}
 	for _, g := range o.Gates {
 		if g.Relative && hasPart(records, g) {
@@ -130,7 +130,7 @@ func (o Options) metrics(records []*results.Record) (all []*compare.Metric) {
 		}
 	}
 	for _, m := range wanted {
-		if !slices.ContainsFunc(all, func(other *compare.Metric) bool { return other.Name == m.Name }) {
+		if !slices.ContainsFunc(all, func(other *assess.Metric) bool { return other.Name == m.Name }) {
 			all = append(all, m)
 		}
 	}
@@ -138,17 +138,17 @@ func (o Options) metrics(records []*results.Record) (all []*compare.Metric) {
 }
 
 // metricNamed returns a metric. One that this program does not know has only its name.
-func metricNamed(name string) *compare.Metric {
+func metricNamed(name string) *assess.Metric {
 	if m, err := compare.MetricNamed(name); err == nil {
 		return m
 	}
-	return &compare.Metric{Name: name, Title: name}
+	return &assess.Metric{Name: name, Title: name}
 }
 
 func (s *Series) newest() Run { return s.Runs[len(s.Runs)-1] }
 
 // follow adds the histories of metrics, with their changes and outliers.
-func (s *Series) follow(metrics []*compare.Metric) {
+func (s *Series) follow(metrics []*assess.Metric) {
 	s.Metrics = []MetricHistory{}
 	s.Changes = []Change{}
 	s.Outliers = []Outliers{}

@@ -15,26 +15,25 @@ import (
 
 // otherMethod returns a function that says why a run's value of a metric does not compare with
 // those of today's method, or returns "".
-func (s *Series) otherMethod(m *compare.Metric) func(*results.Record) string {
-	def := assess.Named(m.Name)
+func (s *Series) otherMethod(m *assess.Metric) func(*results.Record) string {
 	newest := s.records[len(s.records)-1]
 	for _, rec := range s.records {
-		if _, measured := def.Value(rec); measured {
+		if _, measured := m.Value(rec); measured {
 			newest = rec
 		}
 	}
 	lackedConnections := s.lackedConnections()
 	return func(rec *results.Record) string {
-		if m.Unit != compare.Bytes && m.Unit != compare.Share && lackedConnections(rec) {
+		if m.Unit != gate.Bytes && m.Unit != gate.Share && lackedConnections(rec) {
 			return whyFewConnections
 		}
-		return def.MethodsDiffer(rec, newest)
+		return m.MethodsDiffer(rec, newest)
 	}
 }
 
 // lostBaseline reports whether a gate cannot tell because another method has ended the history
 // of its metric, while the newest value is usable. The verdict is then not what keeps it from passing.
-func (s *Series) lostBaseline(m *compare.Metric, r compare.GateResult) bool {
+func (s *Series) lostBaseline(m *assess.Metric, r compare.GateResult) bool {
 	otherMethod := s.otherMethod(m)
 	ended := slices.ContainsFunc(s.records, func(rec *results.Record) bool { return otherMethod(rec) != "" })
 	return ended && r.Reason == gate.NotMeasured && !math.IsNaN(s.metricHistory(m).median(s.newestBatch()))

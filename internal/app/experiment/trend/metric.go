@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app/experiment/trend/changes"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -16,11 +17,11 @@ import (
 
 // MetricHistory is one metric of a series. Its lists have an element for each run.
 type MetricHistory struct {
-	Metric    string       `json:"metric"`
-	Unit      compare.Unit `json:"unit"`
-	Higher    bool         `json:"higher_is_better"`
-	Values    []*float64   `json:"values"` // null: not measured
-	Baselines []*float64   `json:"levels"` // null: the value is left out, or 0
+	Metric    string     `json:"metric"`
+	Unit      gate.Unit  `json:"unit"`
+	Higher    bool       `json:"higher_is_better"`
+	Values    []*float64 `json:"values"` // null: not measured
+	Baselines []*float64 `json:"levels"` // null: the value is left out, or 0
 	// Spread gives the normal range of a batch: from baseline / Spread to
 	// baseline × Spread. 0: too few batches.
 	Spread float64 `json:"spread"`
@@ -31,7 +32,7 @@ type MetricHistory struct {
 }
 
 // metricHistory returns the values of a metric, without baselines.
-func (s *Series) metricHistory(m *compare.Metric) MetricHistory {
+func (s *Series) metricHistory(m *assess.Metric) MetricHistory {
 	mh := MetricHistory{Metric: m.Name, Unit: m.Unit, Higher: m.Higher, Baselines: make([]*float64, len(s.Runs))}
 	usualNoise := s.usualNoise()
 	otherMethod := s.otherMethod(m)

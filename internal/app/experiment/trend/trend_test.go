@@ -16,6 +16,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -125,7 +126,7 @@ func TestZerosAndGapsAreNotCalledNoChange(t *testing.T) {
 		"migration": {"No run has a usable value of migration."},
 		"p50":       {"No change was found in 19 runs from 12 February to 2 March."},
 	} {
-		h := Analyse(Stored{Runs: runs}, Options{Metrics: []*compare.Metric{metricNamed(metric)}})
+		h := Analyse(Stored{Runs: runs}, Options{Metrics: []*assess.Metric{metricNamed(metric)}})
 		text := strings.Join(strings.Fields(written(t, h, report.FormatTable)), " ")
 		for _, want := range wants {
 			if !strings.Contains(text, want) || strings.Contains(text, "No change") != (metric == "p50") {

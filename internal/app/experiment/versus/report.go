@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/output"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
 )
@@ -102,7 +103,7 @@ func HoldsPart(dir, label string) bool {
 }
 
 // ReadPart is Reader.Read for the Part with a label. primary applies if no comparison was stored.
-func ReadPart(dir, label string, primary *compare.Metric) (*Report, error) {
+func ReadPart(dir, label string, primary *assess.Metric) (*Report, error) {
 	found, err := readOrder(dir, label)
 	if err != nil {
 		return nil, err

@@ -8,12 +8,13 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/notice"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
 
 // CompareStored compares stored runs, test by test, and applies the gates. warnings are
 // those of ReadTests. names replaces the names of the first sides.
-func CompareStored(tests []compare.Test, warnings notice.List, names []string, primary *compare.Metric, gates []compare.Gate) (*Report, error) {
+func CompareStored(tests []compare.Test, warnings notice.List, names []string, primary *assess.Metric, gates []compare.Gate) (*Report, error) {
 	for _, t := range tests {
 		if err := RenameSides(t.Sides, names); err != nil {
 			return nil, err
@@ -32,7 +33,7 @@ func addWarnings(c *compare.Comparison, warnings notice.List) {
 	c.Warnings = slices.Insert(c.Warnings, 0, warnings.Texts()...)
 }
 
-func compareTests(tests []compare.Test, primary *compare.Metric, gates []compare.Gate) (*compare.Comparison, error) {
+func compareTests(tests []compare.Test, primary *assess.Metric, gates []compare.Gate) (*compare.Comparison, error) {
 	if len(tests) > 1 {
 		return compare.Suite(tests, compare.Options{Primary: primary, Gates: gates})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/facets"
 	"slotbench/results/tables"
@@ -146,7 +147,7 @@ func isPaired(t compare.Test) bool {
 
 // areStrays reports whether some runs are too few for a test of their own, next to the runs of another.
 func areStrays(runs, others int) bool {
-	return runs < compare.MinRuns && !compare.Often(runs, runs+others)
+	return runs < compare.MinRuns && !assess.Often(runs, runs+others)
 }
 
 // isOneTest reports whether each side has one test and perhaps stray runs.

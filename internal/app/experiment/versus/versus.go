@@ -28,12 +28,12 @@ import (
 // Experiment describes a comparison. With one side, it only makes runs for a later
 // comparison.
 type Experiment struct {
-	Sides   []*Side         // the first is the base, and has the seed of all
-	Runs    int             // of each side
-	Turns   time.Duration   // length of a turn, if the systems are loaded in turns; 0: whole runs
-	Adapts  bool            // turns that prove too short give way to longer ones, or to whole runs
-	Most    time.Duration   // time budget of turns, after which no new run starts; 0: no limit
-	Primary *compare.Metric // nil selects the default
+	Sides   []*Side        // the first is the base, and has the seed of all
+	Runs    int            // of each side
+	Turns   time.Duration  // length of a turn, if the systems are loaded in turns; 0: whole runs
+	Adapts  bool           // turns that prove too short give way to longer ones, or to whole runs
+	Most    time.Duration  // time budget of turns, after which no new run starts; 0: no limit
+	Primary *assess.Metric // nil selects the default
 	Gates   []compare.Gate
 	// Format is the format in which the caller will print the comparison, or "". Prepare refuses one that will have no rows.
 	Format string
