@@ -131,10 +131,10 @@ keys, or a table if the file is named *.csv or *.tsv. --input names the format:
               replica of each shard, without idle times and LFU counters. What
               needs these, or the requests, reads the primaries, and says so
 
-Inputs may be compressed with gzip, zstd, lz4 or bzip2, be tar or zip archives,
-or be text in UTF-16 with a byte order mark. If a list looks like something
-else, such as an error page, a file is refused and a pipe gets a warning, unless
---input names the format.
+Inputs may be compressed with gzip, zstd, lz4, bzip2 or xz, be tar or zip
+archives, or be text in UTF-16 with a byte order mark. If a list looks like
+something else, such as an error page, a file is refused and a pipe gets a
+warning, unless --input names the format.
 
 The report has the slot skew, the largest key patterns (* stands for an id),
 suggested improvements, and a bar for each node. --prefix shop:cart: shows the

@@ -34,8 +34,8 @@ each at its recorded time (--speed times as fast), or as fast as possible.
 Latency is measured from an operation's scheduled send time.
 
 FILE is a folder that analyze record made, a MONITOR log, an RDB file or a cache
-trace. Files may be compressed (gzip, zstd, lz4, bzip2) or in a folder or a tar
-or zip archive; "-" is standard input. Of a backup, the latest RDB or
+trace. Files may be compressed (gzip, zstd, lz4, bzip2, xz) or in a folder or a
+tar or zip archive; "-" is standard input. Of a backup, the latest RDB or
 append-only file of each server counts.
 
 The keys of RDB files are restored first, and MONITOR logs are merged by time.

@@ -2,56 +2,37 @@ package unpack
 
 import (
 	"archive/tar"
-	"archive/zip"
 	"bufio"
 	"bytes"
-	"compress/bzip2"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"iter"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/klauspost/compress/zstd"
+	"github.com/klauspost/compress/zip"
+	"github.com/mholt/archives"
 )
 
 // IsArchive reports whether a file begins like a tar or zip archive.
-func IsArchive(head []byte) bool { return isZip(head) || isTar(head) }
+func IsArchive(head []byte) bool { return matches(archives.Zip{}, head) || isTar(head) }
 
-// isZip reports whether a file begins like a zip archive, which may be empty.
-func isZip(head []byte) bool {
-	return bytes.HasPrefix(head, []byte("PK\x03\x04")) || bytes.HasPrefix(head, []byte("PK\x05\x06"))
-}
+// tarHeaderBytes is the length of the header before each file in a tar archive.
+const tarHeaderBytes = 512
 
-// The length of the header before each file in a tar archive, and the position
-// of its checksum.
-const (
-	tarHeaderBytes = 512
-	tarSumAt       = 148
-	tarSumEnd      = 156
-)
-
-// isTar reports whether a file begins with a tar header. The checksum is the sum
-// of the header's bytes, with spaces in place of the checksum itself.
+// isTar reports whether a file begins with a tar header. The library's test also wants the
+// extended headers that may follow, so it would take an archive that ends among them for keys.
 func isTar(head []byte) bool {
-	if len(head) < tarHeaderBytes || head[0] == 0 {
+	if len(head) < tarHeaderBytes {
 		return false
 	}
-	stored, err := strconv.ParseInt(strings.Trim(string(head[tarSumAt:tarSumEnd]), " \x00"), 8, 64)
-	if err != nil {
-		return false
-	}
-	sum := int64(0)
-	for i, b := range head[:tarHeaderBytes] {
-		if i >= tarSumAt && i < tarSumEnd {
-			b = ' '
-		}
-		sum += int64(b)
-	}
-	return sum == stored
+	_, err := tar.NewReader(bytes.NewReader(head[:tarHeaderBytes])).Next()
+	return err == nil || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // metadata matches the files that describe an archive's others: those that macOS adds, and checksums.
@@ -62,102 +43,113 @@ var (
 	errMany  = fmt.Errorf("the archive holds more than %d files: unpack it and name the files to read", MaxFiles)
 )
 
-// tar returns a function that returns the next file of a tar archive.
-func (in *Input) tar(whole *File) func() (*File, error) {
-	archive, files := tar.NewReader(whole.Reader), 0
+// entries yields the entries of an archive. An entry can be opened until the next is asked for.
+func entries(format archives.Extractor, r io.Reader) iter.Seq2[archives.FileInfo, error] {
+	return func(yield func(archives.FileInfo, error) bool) {
+		err := format.Extract(context.Background(), r, func(_ context.Context, entry archives.FileInfo) error {
+			if !yield(entry, nil) {
+				return fs.SkipAll
+			}
+			return nil
+		})
+		if err != nil {
+			yield(archives.FileInfo{}, err)
+		}
+	}
+}
+
+// holdsData reports whether an entry is a file to read. In a tar archive, hard links and
+// volume labels have the mode of a regular file too.
+func holdsData(entry archives.FileInfo) bool {
+	if header, ok := entry.Header.(*tar.Header); ok && header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse {
+		return false
+	}
+	return entry.Mode().IsRegular() && !metadata.MatchString(entry.NameInArchive)
+}
+
+// members returns a function that returns the next file of the archive in r.
+func (in *Input) members(name string, format archives.Extractor, r io.Reader, whole *File) func() (*File, error) {
+	next, stop := iter.Pull2(entries(format, r))
+	in.closers = append(in.closers, stop)
+	files := 0
 	return func() (*File, error) {
-		for {
-			header, err := archive.Next()
-			switch {
-			case errors.Is(err, io.EOF) && files == 0:
-				return nil, errEmpty
-			case errors.Is(err, io.EOF):
-				// Read to the end, because decompressors report some errors
-				// only at EOF.
-				if _, err := io.Copy(io.Discard, whole); err != nil {
-					return nil, err
-				}
-				return nil, io.EOF
-			case err != nil:
-				return nil, fmt.Errorf("tar: %w", err)
-			case header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse || metadata.MatchString(header.Name):
+		for entry, err, more := next(); more; entry, err, more = next() {
+			if err != nil {
+				return nil, named(name, err)
+			}
+			if !holdsData(entry) {
 				continue
 			}
 			files++
 			if files > MaxFiles {
 				return nil, errMany
 			}
-			return in.member(&File{Name: header.Name, Modified: header.ModTime, Bytes: header.Size}, "tar", archive, whole)
+			return in.member(entry, name, whole)
 		}
+		if files == 0 {
+			return nil, errEmpty
+		}
+		if r == whole { // decompressors report some errors only at the end of the stream
+			if _, err := io.Copy(io.Discard, whole); err != nil {
+				return nil, err
+			}
+		}
+		return nil, io.EOF
 	}
 }
 
-// zip returns a function that returns the next file of a zip archive.
-func (in *Input) zip(whole *File) (func() (*File, error), error) {
-	archive, err := in.openZip(whole)
+// member opens a file of an archive. The file may itself be compressed.
+func (in *Input) member(entry archives.FileInfo, format string, archive *File) (*File, error) {
+	content, err := entry.Open()
 	if err != nil {
-		return nil, fmt.Errorf("zip: %w", err)
+		return nil, fmt.Errorf("%s: %s: %w", format, entry.NameInArchive, err)
 	}
-	archive.RegisterDecompressor(zstd.ZipMethodWinZip, zstd.ZipDecompressor(zstd.WithDecoderMaxWindow(maxZstdWindow)))
-	archive.RegisterDecompressor(zipBzip2, func(r io.Reader) io.ReadCloser { return io.NopCloser(bzip2.NewReader(r)) })
-	if err := refuseOffice(archive); err != nil {
-		return nil, err
+	f := &File{
+		Reader:   bufio.NewReaderSize(in.bound(content, format), PeekBytes),
+		Name:     entry.NameInArchive,
+		Modified: entry.ModTime(),
+		Bytes:    entry.Size(),
+		Packed:   joined(archive.Packed, format),
+		ahead:    slices.Clone(archive.ahead),
+		closers:  closers{func() { content.Close() }},
 	}
-	files := slices.DeleteFunc(archive.File, func(f *zip.File) bool { return !f.Mode().IsRegular() || metadata.MatchString(f.Name) })
-	switch {
-	case len(files) == 0:
-		return nil, errEmpty
-	case len(files) > MaxFiles:
-		return nil, errMany
+	if header, ok := entry.Header.(zip.FileHeader); ok {
+		f.Modified = zipTime(header.Modified)
 	}
-	return func() (*File, error) {
-		if len(files) == 0 {
-			return nil, io.EOF
-		}
-		file := files[0]
-		files = files[1:]
-		if file.Flags&zipEncrypted != 0 {
-			return nil, fmt.Errorf("zip: %s is encrypted: unpack it with its password", file.Name)
-		}
-		reader, err := file.Open()
-		if err != nil {
-			return nil, fmt.Errorf("zip: %s: %w", file.Name, err)
-		}
-		f, err := in.member(&File{Name: file.Name, Modified: zipTime(file), Bytes: file.FileInfo().Size()}, "zip", reader, whole)
-		if err != nil {
-			reader.Close()
-			return nil, err
-		}
-		f.closers = append([]func(){func() { reader.Close() }}, f.closers...)
+	if in.o.AsStored {
 		return f, nil
-	}, nil
+	}
+	err = in.unpack(f, f.Reader)
+	if err == nil {
+		if head, _ := f.Peek(tarHeaderBytes); IsArchive(head) {
+			err = errors.New("an archive within the archive: unpack the outer one first")
+		}
+	}
+	if err != nil {
+		f.close()
+		return nil, fmt.Errorf("%s: %w", f.Name, err)
+	}
+	return f, nil
 }
 
 // zipTime returns when a file was modified. Without a zone, which package zip shows as UTC, it
 // assumes the local one, as unzip does, but never returns the future.
-func zipTime(f *zip.File) time.Time {
-	t := f.Modified
+func zipTime(t time.Time) time.Time {
 	if t.Location() == time.UTC {
 		t = time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.Local)
 	}
 	return slices.MinFunc([]time.Time{t, time.Now()}, time.Time.Compare)
 }
 
-// Constants of the format that package zip does not export.
-const (
-	zipBzip2     = 12
-	zipEncrypted = 1
-)
-
-// openZip reads the list of files in a zip archive. If the archive comes through
+// openZip returns a zip archive that can be read at any position. If the archive comes through
 // a pipe or is itself compressed, openZip reads it into memory.
-func (in *Input) openZip(whole *File) (*zip.Reader, error) {
+func (in *Input) openZip(whole *File) (io.Reader, error) {
 	if in.file != nil && whole.Packed == "" {
 		info, err := in.file.Stat()
 		if err != nil {
 			return nil, err
 		}
-		return zip.NewReader(&countedAt{in.file, in}, info.Size())
+		return io.NewSectionReader(&countedAt{in.file, in}, 0, info.Size()), nil
 	}
 	data, err := io.ReadAll(io.LimitReader(whole, MaxPipedZipBytes+1))
 	switch {
@@ -166,7 +158,7 @@ func (in *Input) openZip(whole *File) (*zip.Reader, error) {
 	case len(data) > MaxPipedZipBytes:
 		return nil, fmt.Errorf("longer than %d MiB, the limit for reading from a pipe: save it and name the file", MaxPipedZipBytes>>20)
 	}
-	return zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	return bytes.NewReader(data), nil
 }
 
 // countedAt counts the bytes that are read from an archive, to detect
@@ -183,37 +175,25 @@ func (c *countedAt) ReadAt(p []byte, at int64) (int, error) {
 	return n, err
 }
 
-// refuseOffice returns an error if a zip archive is an office document.
-func refuseOffice(archive *zip.Reader) error {
-	for _, f := range archive.File {
-		switch {
-		case strings.HasPrefix(f.Name, "xl/"), f.Name == "content.xml":
+// zipEncrypted is the flag of an encrypted file.
+const zipEncrypted = 1
+
+// checkZip returns an error if a zip archive is an office document, or has a file that cannot be read.
+func checkZip(archive io.Reader) error {
+	for entry, err := range entries(archives.Zip{}, archive) {
+		header, _ := entry.Header.(zip.FileHeader)
+		switch name := header.Name; {
+		case err != nil:
+			return named("zip", err)
+		case strings.HasPrefix(name, "xl/"), name == "content.xml":
 			return errors.New("a spreadsheet file: save the sheet as CSV (UTF-8)")
-		case strings.HasPrefix(f.Name, "word/"), strings.HasPrefix(f.Name, "ppt/"):
+		case strings.HasPrefix(name, "word/"), strings.HasPrefix(name, "ppt/"):
 			return errors.New("an office document: save its text as a plain file")
+		case header.Flags&zipEncrypted != 0:
+			return fmt.Errorf("zip: %s is encrypted: unpack it with its password", name)
+		case header.Method == archives.ZipMethodXz: // this decoder takes as much memory as its header asks for
+			return fmt.Errorf("zip: %s is compressed with xz, which is not supported within zip: unpack it first", name)
 		}
 	}
 	return nil
-}
-
-// member opens a file of an archive. The file may itself be compressed.
-func (in *Input) member(f *File, format string, r io.Reader, archive *File) (*File, error) {
-	f.Packed = joined(archive.Packed, format)
-	f.ahead = slices.Clone(archive.ahead)
-	limited := in.bound(r, format)
-	f.Reader = bufio.NewReaderSize(limited, PeekBytes)
-	if in.o.AsStored {
-		return f, nil
-	}
-	err := in.unpack(f, f.Reader)
-	if err == nil {
-		if head, _ := f.Peek(tarHeaderBytes); IsArchive(head) {
-			err = errors.New("an archive within the archive: unpack the outer one first")
-		}
-	}
-	if err != nil {
-		f.close()
-		return nil, fmt.Errorf("%s: %w", f.Name, err)
-	}
-	return f, nil
 }

@@ -4,26 +4,40 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
-	"compress/bzip2"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"sync/atomic"
 
-	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
-	"github.com/pierrec/lz4/v4"
+	"github.com/mholt/archives"
 )
 
-// maxZstdWindow is the largest zstd window accepted. It bounds the decoder's
-// memory.
+// maxZstdWindow is the largest zstd window accepted. It bounds the decoder's memory.
 const maxZstdWindow = 128 << 20
 
-// packing is a compression format.
-type packing struct {
-	name, magic string
-	open        func(r io.Reader, threads int) (_ io.Reader, stop func(), err error)
+// packings returns the compression formats by name. A list of keys may begin with any text, so
+// each has a signature that no text has; archives.Identify would also try brotli and zlib, which
+// have none. Each decoder notices a truncated stream, and limits its memory (xz to 64 MiB).
+func packings(threads int) map[string]archives.Compression {
+	options := []zstd.DOption{zstd.WithDecoderConcurrency(max(threads, 1)), zstd.WithDecoderMaxWindow(maxZstdWindow)}
+	return map[string]archives.Compression{
+		"gzip":  archives.Gz{},
+		"zstd":  archives.Zstd{DecoderOptions: options},
+		"lz4":   archives.Lz4{},
+		"bzip2": archives.Bz2{},
+		"xz":    archives.Xz{},
+	}
+}
+
+// matches reports whether a file that begins with head has a format. It gives no file name,
+// which the library would trust.
+func matches(format archives.Format, head []byte) bool {
+	result, _ := format.Match(context.Background(), "", bytes.NewReader(head)) // memory has no read errors
+	return result.ByStream
 }
 
 // These precede the frame in an RDB file that Valkey 9.2 has compressed as a whole.
@@ -40,30 +54,10 @@ func envelopeBytes(head []byte) int {
 	return 0
 }
 
-var packings = []packing{
-	{"gzip", "\x1f\x8b", func(r io.Reader, _ int) (io.Reader, func(), error) {
-		unzip, err := gzip.NewReader(r)
-		return unzip, nil, err
-	}},
-	{"zstd", "\x28\xb5\x2f\xfd", func(r io.Reader, threads int) (io.Reader, func(), error) {
-		unzip, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(max(threads, 1)), zstd.WithDecoderMaxWindow(maxZstdWindow))
-		if err != nil {
-			return nil, nil, err
-		}
-		return unzip, unzip.Close, nil
-	}},
-	{"lz4", "\x04\x22\x4d\x18", func(r io.Reader, _ int) (io.Reader, func(), error) {
-		return lz4.NewReader(r), nil, nil
-	}},
-	{"bzip2", "BZh", func(r io.Reader, _ int) (io.Reader, func(), error) {
-		return bzip2.NewReader(r), nil, nil
-	}},
-}
-
-// notUnpacked lists the formats that this package recognises but cannot
-// decompress, each with its magic bytes and a command that can.
+// notUnpacked lists the formats that this package refuses, each with its magic bytes and a
+// command that reads it. The library has decoders for some. But a header of a few bytes makes
+// those of 7-Zip, RAR and lzip take gigabytes, and snappy does not mark the end of its stream.
 var notUnpacked = []struct{ magic, name, command string }{
-	{"\xfd7zXZ\x00", "xz", "xz -dc"},
 	{"7z\xbc\xaf\x27\x1c", "7-Zip", "7z x -so"},
 	{"Rar!\x1a\x07", "RAR", "unrar p -inul"},
 	{"LZIP\x01", "lzip", "lzip -dc"},
@@ -72,24 +66,20 @@ var notUnpacked = []struct{ magic, name, command string }{
 	{"\xff\x06\x00\x00sNaPpY", "snappy", "snzip -dc"},
 }
 
+// bzip2Start matches bzip2's header with the magic number of a block or of the stream's end. The
+// library tests only the letters BZh, which could also begin a key.
+var bzip2Start = regexp.MustCompile(`^BZh[1-9](1AY&SY|\x17rE8P)`)
+
 // packingOf returns the compression format of a file that begins with head, or
 // nil if it is not compressed.
-func packingOf(head []byte) *packing {
+func (in *Input) packingOf(head []byte) (name string, _ archives.Compression) {
 	head = head[envelopeBytes(head):]
-	for i, p := range packings {
-		if bytes.HasPrefix(head, []byte(p.magic)) && (p.name != "bzip2" || isBzip2(head)) {
-			return &packings[i]
+	for name, format := range packings(in.o.Threads) {
+		if matches(format, head) && (name != "bzip2" || bzip2Start.Match(head)) {
+			return name, format
 		}
 	}
-	return nil
-}
-
-// isBzip2 reports whether the header is followed by the magic number of a block
-// or of the end of the stream. The letters BZh alone could also begin a key.
-func isBzip2(head []byte) bool {
-	const marks = 4
-	return len(head) >= marks+6 && head[3] >= '1' && head[3] <= '9' &&
-		(string(head[marks:marks+6]) == "1AY&SY" || string(head[marks:marks+6]) == "\x17rE8P\x90")
+	return "", nil
 }
 
 // magicBytes is the number of bytes needed to recognise a format.
@@ -106,25 +96,24 @@ func (in *Input) unpack(f *File, r *bufio.Reader) error {
 			return fmt.Errorf("compressed with %s, which is not supported: pipe it through %s and use - as the input", other.name, other.command)
 		}
 	}
-	p := packingOf(head)
-	if p == nil {
+	name, format := in.packingOf(head)
+	if format == nil {
 		f.Reader = r
 		return nil
 	}
 	_, _ = r.Discard(envelopeBytes(head)) // Peek has read them
-	unzip, stop, err := p.open(r, in.o.Threads)
+	unzip, err := format.OpenReader(r)
 	if err != nil {
-		return fmt.Errorf("%s: %w", p.name, err)
+		return named(name, err)
 	}
-	if stop != nil {
-		f.closers = append(f.closers, stop)
-	}
-	a := readAhead(in.bound(unzip, p.name))
+	f.closers = append(f.closers, func() { unzip.Close() })
+	a := readAhead(in.bound(unzip, name))
 	f.ahead = append(f.ahead, a)
 	f.closers = append(f.closers, a.close)
-	f.Packed = joined(f.Packed, p.name)
+	f.Packed = joined(f.Packed, name)
 	f.Reader = bufio.NewReaderSize(a, PeekBytes)
-	if head, _ := f.Peek(magicBytes); packingOf(head) != nil {
+	head, _ = f.Peek(magicBytes)
+	if _, inner := in.packingOf(head); inner != nil {
 		return errors.New("compressed twice: unpack it once first")
 	}
 	return nil
@@ -157,8 +146,16 @@ func (b *bounded) Read(p []byte) (int, error) {
 	if b.unpacked > b.free && b.unpacked/MaxRatio > b.packed.Load() {
 		return 0, errBomb
 	}
-	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, errBomb) && !strings.HasPrefix(err.Error(), b.name+": ") {
-		err = fmt.Errorf("%s: %w", b.name, err)
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, errBomb) {
+		err = named(b.name, err)
 	}
 	return n, err
+}
+
+// named makes an error begin with the name of a format.
+func named(format string, err error) error {
+	if strings.HasPrefix(err.Error(), format+": ") {
+		return err
+	}
+	return fmt.Errorf("%s: %w", format, err)
 }

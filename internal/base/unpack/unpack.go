@@ -1,9 +1,9 @@
 // Package unpack opens files from users. These may be compressed, in an
 // archive, or in an encoding other than UTF-8, or the user may have named the
-// wrong file. It decompresses gzip, zstd, lz4 and bzip2, and returns the files
-// of tar and zip archives one after another. It recognises the formats by their
-// content, never by the file's name. It reads files as streams and writes
-// nothing to disk.
+// wrong file. It decompresses gzip, zstd, lz4, bzip2 and xz, and returns the files
+// of tar and zip archives one after another, all by github.com/mholt/archives. It
+// recognises the formats by their content, never by the file's name. It reads
+// files as streams and writes nothing to disk.
 package unpack
 
 import (
@@ -15,6 +15,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/mholt/archives"
 )
 
 // The limits for decompressed data. Key lists, dumps and traces stay below them.
@@ -154,11 +156,18 @@ func (in *Input) begin() error {
 		return err
 	}
 	switch {
-	case isZip(head):
-		in.next, err = in.zip(whole)
-		return err
+	case matches(archives.Zip{}, head):
+		archive, err := in.openZip(whole)
+		if err != nil {
+			return named("zip", err)
+		}
+		if err := checkZip(archive); err != nil {
+			return err
+		}
+		in.next = in.members("zip", archives.Zip{}, archive, whole)
+		return nil
 	case isTar(head):
-		in.next = in.tar(whole)
+		in.next = in.members("tar", archives.Tar{}, whole, whole)
 		return nil
 	}
 	if whole.Packed == "" {
