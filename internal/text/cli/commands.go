@@ -29,7 +29,7 @@ func Sibling(cmd *cobra.Command, name string) *cobra.Command {
 
 // commandsFor returns the subcommands that the help lists for a task, or with "" for none.
 func commandsFor(cmd *cobra.Command, task string) []*cobra.Command {
-	return slices.DeleteFunc(documented(cmd), func(c *cobra.Command) bool { return c.GroupID != task })
+	return lists.Where(cmd.Commands(), func(c *cobra.Command) bool { return c.IsAvailableCommand() && c.GroupID == task })
 }
 
 // WriteCommands lists the subcommands of cmd by task, each with what it does.

@@ -17,17 +17,14 @@ import (
 	"cmp"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/cobra/doc"
+	"github.com/spf13/pflag"
 
 	"slotbench/internal/base/buildinfo"
-	"slotbench/internal/base/lists"
-	"slotbench/internal/base/outfile"
 	"slotbench/internal/text/shell"
 )
 
@@ -46,82 +43,47 @@ func AddMan(root *cobra.Command, usageError func(format string, args ...any) err
 			if err := os.MkdirAll(args[0], 0o755); err != nil {
 				return err
 			}
-			return writeMan(root, args[0], time.Now())
+			return writeMan(root, args[0])
 		},
 	})
 }
 
-// writeMan writes a man page for a command, and one for each command below it.
-func writeMan(cmd *cobra.Command, folder string, date time.Time) error {
-	for _, child := range documented(cmd) {
-		if err := writeMan(child, folder, date); err != nil {
-			return err
-		}
-	}
-	return outfile.Write(filepath.Join(folder, pageName(cmd)+".1"), []byte(manPage(cmd, date)), 0o644)
+// writeMan writes a man page for each command. It changes the commands: cobra reads their texts
+// as Markdown, and would show an option with its zero value even if its default is another.
+func writeMan(root *cobra.Command, folder string) error {
+	eachCommand(root, func(cmd *cobra.Command) {
+		cmd.DisableAutoGenTag = true
+		cmd.Long = blocks.ReplaceAllStringFunc(cmp.Or(cmd.Long, cmd.Short), blockInMarkdown) + optionsInMarkdown(cmd)
+		cmd.Example = shell.AsInstalled(cmd.Example)
+	})
+	eachCommand(root, func(cmd *cobra.Command) { // afterwards, since commands share options
+		cmd.InitDefaultHelpFlag()
+		cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = true })
+	})
+	return doc.GenManTree(root, &doc.GenManHeader{Source: "slotbench " + buildinfo.Version(), Manual: "slotbench"}, folder)
 }
 
-// documented returns the subcommands that the help lists, and that have a man page.
-func documented(cmd *cobra.Command) []*cobra.Command {
-	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return !c.IsAvailableCommand() })
-}
-
-func pageName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandPath(), " ", "-") }
-
-// manPage returns the page of a command in roff. It shows each option as --help does.
-func manPage(cmd *cobra.Command, date time.Time) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, ".TH \"%s\" 1 \"%s\" \"slotbench %s\" slotbench\n", roff(strings.ToUpper(pageName(cmd))), date.Format("Jan 2006"), buildinfo.Version())
-	b.WriteString(".nh\n.ad l\n") // break lines only between words, so that names and addresses can be copied
-	fmt.Fprintf(&b, ".SH NAME\n%s \\- %s\n", roff(pageName(cmd)), roff(cmd.Short))
-	fmt.Fprintf(&b, ".SH SYNOPSIS\n\\fB%s\\fP\n", roff(cmd.UseLine()))
-	b.WriteString(".SH DESCRIPTION\n")
-	writeParagraphs(&b, cmp.Or(cmd.Long, cmd.Short))
-	for i, f := range Options(cmd) {
-		if i == 0 {
-			b.WriteString(".SH OPTIONS\n")
-		}
-		fmt.Fprintf(&b, ".TP\n\\fB%s\\fP\n%s\n", roff(optionName(f)), roff(wholeUsage(f)))
+// optionsInMarkdown returns a section that shows each option as --help does.
+func optionsInMarkdown(cmd *cobra.Command) (section string) {
+	for _, f := range Options(cmd) {
+		section = cmp.Or(section, "\n# OPTIONS\n")
+		section += fmt.Sprintf("\n**%s**\n: %s\n", escapeMarkdown(optionName(f)), escapeMarkdown(wholeUsage(f)))
 	}
-	if cmd.Example != "" {
-		b.WriteString(".SH EXAMPLE\n")
-		writeVerbatim(&b, shell.AsInstalled(cmd.Example))
-	}
-	related := documented(cmd)
-	if cmd.HasParent() {
-		related = slices.Insert(related, 0, cmd.Parent())
-	}
-	if len(related) > 0 {
-		names := lists.Map(related, func(c *cobra.Command) string { return `\fB` + roff(pageName(c)) + `\fP(1)` })
-		fmt.Fprintf(&b, ".SH SEE ALSO\n%s\n", strings.Join(names, ", "))
-	}
-	return b.String()
+	return section
 }
 
 // blocks matches the parts of a description: a run of indented lines, which is a
 // list or a table, or a paragraph.
 var blocks = regexp.MustCompile(`(?m)(^ .*\n?)+|(^[^ \n].*\n?)+`)
 
-func writeParagraphs(b *strings.Builder, text string) {
-	for _, block := range blocks.FindAllString(text, -1) {
-		b.WriteString(".PP\n")
-		if block[0] == ' ' {
-			writeVerbatim(b, block)
-		} else {
-			b.WriteString(roff(strings.TrimSpace(block)) + "\n")
-		}
+func blockInMarkdown(block string) string {
+	if block[0] == ' ' {
+		return "\n```\n" + strings.TrimRight(block, "\n") + "\n```\n\n"
 	}
+	return escapeMarkdown(strings.ReplaceAll(strings.TrimSpace(block), "\n", " ")) + "\n"
 }
 
-// writeVerbatim keeps the line breaks of a text. The text may be 80 columns wide, so
-// it is not indented.
-func writeVerbatim(b *strings.Builder, text string) {
-	fmt.Fprintf(b, ".in 0\n.EX\n%s\n.EE\n.in\n", roff(strings.TrimRight(text, "\n")))
-}
+// markdownMarks matches the characters that Markdown would interpret within a line.
+var markdownMarks = regexp.MustCompile("[\\\\`*_<\\[&]")
 
-// roffEscapes keeps roff from interpreting a character, or from replacing it by a
-// typographic one that a shell would not understand.
-var roffEscapes = strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`, "\n.", "\n\\&.")
-
-// roff escapes a text that may stand at the beginning of a line.
-func roff(text string) string { return roffEscapes.Replace("\n" + text)[1:] }
+func escapeMarkdown(text string) string { return markdownMarks.ReplaceAllString(text, `\$0`) }

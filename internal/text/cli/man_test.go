@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/spf13/cobra"
 )
@@ -16,11 +15,11 @@ func TestManPages(t *testing.T) {
 	run := func(*cobra.Command, []string) {}
 	root := &cobra.Command{Use: "program", Short: "does things", Run: run}
 	work := &cobra.Command{Use: "work", Short: "works hard", Long: "Kinds of work:\n  hard    much\n  soft    little\n.rdb files, 'a*b*' and \\n.", Run: run}
-	work.Flags().Int("hours", 8, "how long")
+	work.Flags().Int("hours", 8, "`time` for user:* and <id>")
 	root.AddCommand(work, &cobra.Command{Use: "topic", Short: "a page of the manual"})
 	AddMan(root, fmt.Errorf)
 	folder := t.TempDir()
-	if err := writeMan(root, folder, time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)); err != nil {
+	if err := writeMan(root, folder); err != nil {
 		t.Fatal(err)
 	}
 	entries, err := os.ReadDir(folder)
@@ -38,8 +37,8 @@ func TestManPages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"Mar 2026", "works hard", `\-\-hours N`, "how long (default 8)", "\n\\&.rdb files, \\(aqa*b*\\(aq and \\en.\n",
-		"\n  hard    much\n  soft    little\n", ".nh\n.ad l\n.SH NAME"} {
+	for _, want := range []string{"works hard", "--hours time", "time for user:* and <id> (default 8)", "\n\\&.rdb files, 'a*b*", `and \\n.`,
+		"\n  hard    much\n  soft    little\n"} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("program-work.1 lacks %q:\n%s", want, text)
 		}

@@ -24,7 +24,8 @@ func Reference(root *cobra.Command) string {
 	for _, task := range root.Groups() {
 		fmt.Fprintf(&b, "| **%s** | |\n", task.Title)
 		for _, cmd := range commandsFor(root, task.ID) {
-			fmt.Fprintf(&b, "| [%s](#%s) | %s |\n", cmd.CommandPath(), pageName(cmd), asMarkdown(cmd.Short))
+			anchor := strings.ReplaceAll(cmd.CommandPath(), " ", "-")
+			fmt.Fprintf(&b, "| [%s](#%s) | %s |\n", cmd.CommandPath(), anchor, asMarkdown(cmd.Short))
 		}
 	}
 	describedUnder := map[string]*cobra.Command{} // by the row of an option
