@@ -13,25 +13,21 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// subjects maps words that people ask for, and the names of former pages, to the pages that explain them.
+// subjects maps words that people ask for to the pages that explain them.
 var subjects = map[string]string{
 	"tutorial": "first-ten-minutes", "guide": "first-ten-minutes",
 	"failover": "events", "kill": "events", "migration": "events",
 	"exec": "experiments-in-steps", "steps": "experiments-in-steps", "kubectl": "experiments-in-steps",
-	"reshard": "moving-slots", "resharding": "moving-slots", "rebalancing": "moving-slots",
+	"reshard": "moving-slots", "resharding": "moving-slots",
 	"verdict": "reading-results", "verdicts": "reading-results", "latency": "reading-results", "throughput": "reading-results",
 	"slow": "why-is-it-slow", "slowlog": "why-is-it-slow", "stalls": "why-is-it-slow", "spikes": "why-is-it-slow",
 	"csv": "sharing-results", "markdown": "sharing-results", "formats": "reports", "notices": "reports",
-	"ci": "gates", "ci-example": "gates", "gate": "gates", "slo": "gates", "exit-codes": "gates",
+	"ci": "gates", "gate": "gates", "slo": "gates", "exit-codes": "gates",
 	"tls": "connecting", "password": "connecting",
-	"installing": "first-ten-minutes", "troubleshooting": "reading-results", "terms": "glossary",
-	"latency-against-load": "capacity-and-costs", "sweeping": "comparing-runs", "nightly": "trends",
-	"offered-load": "load-generation", "own-commands": "load-generation", "soak": "load-generation",
+	"troubleshooting": "reading-results", "terms": "glossary", "nightly": "trends", "soak": "load-generation",
 	"k6": "users-and-iterations", "locust": "users-and-iterations", "iterations": "users-and-iterations", "wait-time": "users-and-iterations",
 	"pipeline": "users-and-iterations", "watch": "users-and-iterations", "shop-checkout": "users-and-iterations",
 	"lock": "locks-and-queues", "queue": "locks-and-queues", "cache-aside": "locks-and-queues", "when": "locks-and-queues",
-	"part-format": "keyspace-inputs", "cache-size": "sizing",
-	"lua-scripts": "reference-server", "raft-repair": "raft-cluster",
 	"elasticache": "managed-services", "kubernetes": "managed-services", "acl": "managed-services",
 }
 

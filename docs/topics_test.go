@@ -96,7 +96,7 @@ func TestGuideComesFirst(t *testing.T) {
 
 var helpHint = regexp.MustCompile(`\b(?:loadgen|analyze|server)\s+help\s+([a-z][a-z-]*)`)
 
-// TestHintsNameCurrentPages reads the sources. A former name would still print a page,
+// TestHintsNameCurrentPages reads the sources. A word of subjects would print a page too,
 // but perhaps not the one that has the answer now.
 func TestHintsNameCurrentPages(t *testing.T) {
 	hints := 0

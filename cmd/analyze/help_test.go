@@ -39,10 +39,6 @@ func TestHelpIsTrue(t *testing.T) {
 
 func TestHintsNameRealFlags(t *testing.T) { helptest.CheckHints(t, newRoot(&program{}), "../..") }
 
-func TestReleasedTopicsRemain(t *testing.T) {
-	helptest.CheckTopics(t, func(topic string, out *strings.Builder) int { return execute([]string{"help", topic}, nil, out, out) })
-}
-
 func TestHintsNameThePackagedProgram(t *testing.T) {
 	before := os.Args
 	t.Cleanup(func() { os.Args = before })

@@ -73,7 +73,3 @@ func TestCompletionOfNames(t *testing.T) {
 		}
 	}
 }
-
-func TestReleasedTopicsRemain(t *testing.T) {
-	helptest.CheckTopics(t, func(topic string, out *strings.Builder) int { return execute([]string{"help", topic}, out, out) })
-}

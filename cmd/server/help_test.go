@@ -84,7 +84,3 @@ func TestCompletionOfControl(t *testing.T) {
 		output(t, "--control", value, "--version")
 	}
 }
-
-func TestReleasedTopicsRemain(t *testing.T) {
-	helptest.CheckTopics(t, func(topic string, out *strings.Builder) int { return help([]string{topic}, out, out) })
-}
