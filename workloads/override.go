@@ -11,9 +11,6 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// These changes make a new spec, and are no Options: an agent of an older release would
-// ignore an option that it does not know, and send another load.
-
 // WithPopularity returns a copy of the spec in which all keys have one popularity. The text
 // is a kind with the fields of [Popularity], as in "hotspot:data=0.01,requests=0.9", or
 // only the exponent of Zipf's law.

@@ -48,7 +48,6 @@ type lease struct {
 	seen     int64  // the leader's clock in the last Grant
 	heard    int64  // the node's clock at the last Grant
 	direct   int64  // the node's clock at the last Grant that no other node has relayed, nor its Beat
-	relays   bool   // Relays of the last Grant
 	withheld string // Withheld of the last Grant
 }
 
@@ -189,7 +188,6 @@ func (m *Machine) answerBeat(from uint64, b *Beat, relayed bool) {
 	g.Copied = m.copiedOffsets()
 	g.Warnings = m.warnings
 	g.Withheld = m.withheld(b.ID)
-	g.Relays = true
 	g.Relayed = relayed
 	g.Guard = m.reportedGuard()
 	if b.ID != m.self.ID {
@@ -259,7 +257,6 @@ func (m *Machine) granted(g *Grant) {
 	}
 	m.warnings = g.Warnings
 	m.lease.withheld = g.Withheld
-	m.lease.relays = g.Relays
 	m.learnGuard(g.Guard)
 	m.useGrant()
 }

@@ -75,7 +75,6 @@ type Grant struct {
 	Copied   []int64   `json:"copied,omitempty"` // see Machine.copiedOffsets
 	Warnings []Warning `json:"warnings,omitempty"`
 	Withheld string    `json:"withheld,omitempty"` // why there is no lease, as a Warning.Text; "": the reason is brief
-	Relays   bool      `json:"relays,omitempty"`   // the leader understands relayed messages, unlike older versions
 	Relayed  bool      `json:"relayed,omitempty"`  // the Beat has come through another node
 }
 

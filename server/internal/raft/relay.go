@@ -50,7 +50,7 @@ func (m *Machine) askRelays(b Beat, leader uint64) {
 // relayBeat passes another node's beat on, if this node reaches the leader.
 func (m *Machine) relayBeat(from uint64, b *Beat) {
 	leader := m.node.BasicStatus().Lead
-	if leader != 0 && leader != from && m.lease.relays && !m.isCutOff() {
+	if leader != 0 && leader != from && !m.isCutOff() {
 		m.send(leader, Message{Relayed: &Message{From: from, For: leader, Beat: b}})
 	}
 }

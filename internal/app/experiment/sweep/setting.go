@@ -94,7 +94,8 @@ func (s Setting) Flag(value string) string {
 	if option, ok := s.ServerOption(); ok {
 		return "--server-arg=" + option + " " + value
 	}
-	if n, err := workloads.ParseNumber(value); err == nil && s.Name == "value-size" { // agents of older releases take 10kB, but not 10k
+	// A record holds this size as text, by which runs are compared and resumed. So 10k must not differ from 10000.
+	if n, err := workloads.ParseNumber(value); err == nil && s.Name == "value-size" {
 		value = strconv.FormatFloat(n, 'f', -1, 64)
 	}
 	return "--" + s.Name + "=" + value

@@ -31,7 +31,7 @@ func (p *Plane) reserveSelf(ctx, held context.Context) error {
 	return nil
 }
 
-// reserve is like reserveSelf, for any node. An older version answers at once.
+// reserve is like reserveSelf, for any node.
 func (p *Plane) reserve(ctx, held context.Context, n Contact) error {
 	if n.Bus == "" { // this node, whose id changes if an earlier creation is undone meanwhile
 		return p.reserveSelf(ctx, held)
@@ -45,7 +45,6 @@ func (p *Plane) reserve(ctx, held context.Context, n Contact) error {
 	defer context.AfterFunc(ctx, hangUp)()
 	h := p.links.introduction()
 	h.Reserve = true
-	h.To = h.From // so that an older version does not use the connection as a link
 	if err := p.sayHello(conn, h); err != nil {
 		return err
 	}
