@@ -103,6 +103,7 @@ var ineffective = []string{
 var remarks = map[[2]string]string{
 	{"daemonize", "yes"}:             "the process stays in the foreground: have a supervisor or the shell start it",
 	{"hide-user-data-from-log", "*"}: "an error in the log may name a key",
+	{engineParameter, "io_uring"}:    "there is no such engine: the server chooses one itself",
 	{"pidfile", "*"}:                 "no pid file is written: the line \"ready\" on standard output has the process's id",
 	{"databases", "16"}:              "there is only database 0: SELECT of another one fails",
 	{"supervised", "auto"}:           "the server does not tell the supervisor when it is ready: a systemd unit needs Type=simple",

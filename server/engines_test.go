@@ -104,25 +104,11 @@ func TestRefusedEngine(t *testing.T) {
 	if s := startServer(t, 1, command.Config{}); s.engine != "portable" {
 		t.Errorf("auto chose %s, want portable", s.engine)
 	}
-	for engine, want := range map[string]string{
-		"epoll":    "--io-engine epoll: the system refuses it: operation not permitted",
-		"io_uring": "--io-engine epoll: the system refuses it: operation not permitted",
-	} {
-		config := DefaultConfig(1)
-		config.Engine = engine
-		if s, err := Listen(config, slog.New(slog.DiscardHandler)); err == nil || err.Error() != want {
-			t.Errorf("%s: %v, %v; want %q", engine, s, err, want)
-		}
-	}
-}
-
-// TestRemovedEngine starts a server with an engine name that only earlier
-// releases implemented. The server must use epoll instead.
-func TestRemovedEngine(t *testing.T) {
-	defer func(before []system) { systems = before }(systems)
-	systems = []system{{"epoll", probePortable, openPortable}} // this engine exists on every system
-	if s := startOn(t, engineRemoved, 1, command.Config{}); s.engine != "epoll" {
-		t.Errorf("asking for %s selected %s, want epoll", engineRemoved, s.engine)
+	config := DefaultConfig(1)
+	config.Engine = "epoll"
+	const want = "--io-engine epoll: the system refuses it: operation not permitted"
+	if s, err := Listen(config, slog.New(slog.DiscardHandler)); err == nil || err.Error() != want {
+		t.Errorf("%v, %v; want %q", s, err, want)
 	}
 }
 

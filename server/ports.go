@@ -17,13 +17,9 @@ const engineParameter = "io-engine"
 // the system.
 const EngineAuto = "auto"
 
-// engineRemoved names an engine that only earlier releases had. If a command
-// line or a configuration file still names it, the server uses epoll.
-const engineRemoved = "io_uring"
-
 // engineNames holds the values of the engine parameter, including those for
 // other systems.
-var engineNames = []string{EngineAuto, "epoll", engineRemoved, "portable"}
+var engineNames = []string{EngineAuto, "epoll", "portable"}
 
 // keepAliveProbes is the number of unanswered probes after which the system
 // treats a connection as broken.
@@ -52,10 +48,6 @@ func Engines() []string {
 // openPorts chooses the engine for a configuration and opens the listening
 // sockets. It also returns the engine's name.
 func openPorts(c Config, log *slog.Logger) (p ports, name string, err error) {
-	if c.Engine == engineRemoved {
-		log.Warn("there is no engine " + engineRemoved + " any more: epoll takes its place")
-		c.Engine = "epoll"
-	}
 	for _, s := range systems {
 		if c.Engine != s.name && c.Engine != EngineAuto {
 			continue

@@ -93,7 +93,9 @@ func TestPassOver(t *testing.T) {
 		{"supervised", "auto", true, true},
 		{"supervised", "systemd", false, false},
 		{"daemonize", "yes", true, true},
-		{"daemonize", "no", false, false}, // the server has this parameter, so the directive is not ignored
+		{"daemonize", "no", false, false},     // the server has this parameter, so the directive is not ignored
+		{"io-engine", "io_uring", true, true}, // as CONFIG REWRITE may have stored it
+		{"io-engine", "epoll", false, false},
 		{"pidfile", "/run/x.pid", true, true},
 		{"databases", "32", false, false},
 		{"loadmodule", "x.so", false, false},
