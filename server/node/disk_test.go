@@ -210,15 +210,15 @@ func TestFailedSaveIsReported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	temporary := filepath.Join(dir, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
-	if err := os.Mkdir(temporary, 0o755); err != nil { // a folder at the path of the new file makes saving fail
+	moved := filepath.Join(t.TempDir(), "moved")
+	if err := os.Rename(dir, moved); err != nil { // so that saving fails
 		t.Fatal(err)
 	}
 	c.Text("SET", "k", "w")
-	if reply := string(c.Do("SAVE")); !strings.HasPrefix(reply, "-ERR cannot save") || !strings.Contains(reply, "is a directory") {
+	if reply := string(c.Do("SAVE")); !strings.HasPrefix(reply, "-ERR cannot save") || !strings.Contains(reply, "no such file") {
 		t.Errorf("SAVE = %q, want an error that gives the cause", reply)
 	}
-	if info := c.Text("INFO", "persistence"); !strings.Contains(info, "rdb_last_bgsave_status:err") || !strings.Contains(info, "is a directory") {
+	if info := c.Text("INFO", "persistence"); !strings.Contains(info, "rdb_last_bgsave_status:err") || !strings.Contains(info, "no such file") {
 		t.Errorf("INFO does not report the failed save and its cause: %s", info)
 	}
 	if reply := string(c.Do("SET", "k", "x")); !strings.HasPrefix(reply, "-MISCONF Redis is configured to save") {
@@ -233,10 +233,10 @@ func TestFailedSaveIsReported(t *testing.T) {
 	if reply := string(c.Do("SHUTDOWN")); !strings.HasPrefix(reply, "-ERR Errors trying to SHUTDOWN") {
 		t.Errorf("SHUTDOWN = %q, want an error", reply)
 	}
-	if after := testkit.ReadFile(t, filepath.Join(dir, "dump.rdb")); string(after) != string(before) {
+	if after := testkit.ReadFile(t, filepath.Join(moved, "dump.rdb")); string(after) != string(before) {
 		t.Error("the failed saves modified the old file")
 	}
-	if err := os.Remove(temporary); err != nil {
+	if err := os.Rename(moved, dir); err != nil {
 		t.Fatal(err)
 	}
 	c.Text("SAVE")

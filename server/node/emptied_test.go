@@ -70,14 +70,12 @@ func TestWritesAfterAFailedShutdownAsRedis(t *testing.T) {
 		c.Dir, c.Saving.Points = ours, []server.SavePoint{{Seconds: 3600, Changes: 1}}
 	}))
 	for c, dir := range map[*peer.Conn]string{a: theirs, b: ours} {
-		_, pid, _ := strings.Cut(c.Text("INFO", "server"), "process_id:")
-		pid, _, _ = strings.Cut(pid, "\r")
-		temporary := filepath.Join(dir, "temp-"+pid+".rdb")
-		if err := os.Mkdir(temporary, 0o755); err != nil { // a folder at the path of the new file makes saving fail
+		c.Text("SET", "k", "v")
+		dump := filepath.Join(dir, "dump.rdb")
+		if err := os.Mkdir(dump, 0o755); err != nil { // a folder at the path of the new file makes saving fail
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = os.Remove(temporary) }) // so that the node can save when it ends
-		c.Text("SET", "k", "v")
+		t.Cleanup(func() { _ = os.Remove(dump) }) // so that the node can save when it ends
 		if got := string(c.Do("SHUTDOWN")); !strings.HasPrefix(got, "-ERR Errors trying to SHUTDOWN") {
 			t.Errorf("SHUTDOWN = %q, want an error", got)
 		}

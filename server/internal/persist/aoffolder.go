@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"slotbench/internal/redis/aof"
 )
@@ -15,8 +16,8 @@ import (
 const (
 	temporaryBase      = "temp-rewriteaof-bg-%d.aof" // %d is the process ID
 	temporaryBases     = "temp-rewriteaof-*.aof"
-	temporaryIncrement = "temp-%s.incr"                 // %s is appendfilename
-	temporaryManifest  = "temp-%s" + aof.ManifestSuffix // %s is appendfilename
+	temporaryIncrement = "temp-%s.incr"                       // %s is appendfilename
+	temporaryManifests = ".*" + aof.ManifestSuffix + "[0-9]*" // as replaceFile names them
 )
 
 // aofFolder is the folder of an append-only file.
@@ -80,7 +81,7 @@ func (f aofFolder) store(m aof.Manifest) error {
 	if err := os.MkdirAll(f.path, folderPerm); err != nil {
 		return err
 	}
-	return replaceFile(f.manifestFile(), f.file(fmt.Sprintf(temporaryManifest, f.name)), partPerm, func(file *os.File) error {
+	return replaceFile(f.manifestFile(), partPerm, func(file *os.File) error {
 		_, err := file.Write(m.Append(nil))
 		return err
 	})
@@ -105,7 +106,8 @@ func (f aofFolder) tidy(m aof.Manifest) aof.Manifest {
 // removeTemporary deletes the files of interrupted rewrites.
 func (f aofFolder) removeTemporary() {
 	names, _ := fs.Glob(os.DirFS(f.path), temporaryBases) // the error can be ignored, since the pattern is valid
-	for _, name := range append(names, fmt.Sprintf(temporaryIncrement, f.name), fmt.Sprintf(temporaryManifest, f.name)) {
+	manifests, _ := fs.Glob(os.DirFS(f.path), temporaryManifests)
+	for _, name := range slices.Concat(names, manifests, []string{fmt.Sprintf(temporaryIncrement, f.name)}) {
 		f.remove(f.file(name))
 	}
 }

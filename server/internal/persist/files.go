@@ -1,10 +1,11 @@
 package persist
 
 import (
-	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/google/renameio/v2"
 )
 
 // The data are their owner's alone, unless he opens them to others. For the append-only file,
@@ -18,24 +19,19 @@ const (
 // replaceFile replaces the named file with the output of the write function.
 // It writes to a temporary file first, so an error leaves the old file intact.
 // The new file has the permissions of the old one, or else those given.
-func replaceFile(name, temporary string, perm fs.FileMode, write func(*os.File) error) error {
-	file, err := os.OpenFile(temporary, os.O_RDWR|os.O_CREATE|os.O_TRUNC, perm)
+func replaceFile(name string, perm fs.FileMode, write func(*os.File) error) error {
+	file, err := renameio.NewPendingFile(name, renameio.WithTempDir(filepath.Dir(name)), renameio.WithPermissions(perm))
 	if err != nil {
 		return err
 	}
-	if old, err := os.Stat(name); err == nil {
+	defer file.Cleanup()
+	if old, err := os.Stat(name); err == nil { // WithExistingPermissions does not follow a symbolic link
 		_ = file.Chmod(old.Mode().Perm()) // some file systems have no permissions
 	}
-	err = write(file)
-	if err == nil {
-		err = file.Sync()
+	if err := write(file.File); err != nil {
+		return err
 	}
-	err = cmp.Or(err, file.Close())
-	if err == nil {
-		err = os.Rename(temporary, name)
-	}
-	if err != nil {
-		_ = os.Remove(temporary) // keep the first error, which is more informative
+	if err := file.CloseAtomicallyReplace(); err != nil {
 		return err
 	}
 	return syncFolder(filepath.Dir(name))

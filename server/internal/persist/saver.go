@@ -3,7 +3,6 @@ package persist
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -242,9 +241,8 @@ func (s *Saver) save(ctx context.Context, reported bool) error {
 // the call to atMoment.
 func (s *Saver) write(ctx context.Context, atMoment func()) (bytes int64, err error) {
 	o := s.config.Options()
-	temporary := filepath.Join(s.config.Dir, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
 	w := syncingWriter{syncAtEnd: !o.Incremental}
-	err = replaceFile(filepath.Join(s.config.Dir, o.Filename), temporary, snapshotPerm, func(file *os.File) error {
+	err = replaceFile(filepath.Join(s.config.Dir, o.Filename), snapshotPerm, func(file *os.File) error {
 		w.file = file
 		return s.config.Snapshots.Write(ctx, &w, SnapshotOptions{At: atMoment, Replication: s.config.Replication})
 	})

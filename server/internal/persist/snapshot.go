@@ -180,7 +180,7 @@ func (s *Snapshotter) Write(ctx context.Context, w io.Writer, o SnapshotOptions)
 
 // WriteFile writes a snapshot to a file, which appears only when it is complete.
 func (s *Snapshotter) WriteFile(ctx context.Context, name string) error {
-	return replaceFile(name, name+".tmp", snapshotPerm, func(file *os.File) error {
+	return replaceFile(name, snapshotPerm, func(file *os.File) error {
 		return s.Write(ctx, &syncingWriter{file: file}, SnapshotOptions{})
 	})
 }

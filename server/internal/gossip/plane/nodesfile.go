@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/google/renameio/v2"
+
 	"slotbench/internal/base/filelock"
 )
 
@@ -101,25 +103,20 @@ func (k *NodesFile) write(text []byte) error {
 			return errors.Join(errors.New("another node has written it since this one started"), err)
 		}
 	}
-	// This process has the lock, so no other process uses the temporary file.
-	temporary := filepath.Join(filepath.Dir(k.path), "temp-"+filepath.Base(k.path))
-	file, err := os.Create(temporary)
+	pending, err := renameio.NewPendingFile(k.path, renameio.WithTempDir(filepath.Dir(k.path)), renameio.WithPermissions(0o666))
 	if err != nil {
 		return err
 	}
-	_, err = file.Write(text)
-	if err == nil {
-		err = file.Sync()
+	defer pending.Cleanup()
+	if _, err := pending.Write(text); err != nil {
+		return err
 	}
-	if err == nil {
-		err = filelock.Lock(file) // lock before renaming, so that the file at this path is always locked
-	}
-	if err == nil {
-		err = os.Rename(temporary, k.path)
-	}
+	file, err := filelock.Open(pending.Name(), os.O_RDWR) // before renaming, so that the file at this path is always locked
 	if err != nil {
+		return err
+	}
+	if err := pending.CloseAtomicallyReplace(); err != nil {
 		_ = file.Close()
-		_ = os.Remove(temporary) // ignore this error, since the earlier error is more useful
 		return err
 	}
 	_ = k.file.Close() // the old file, to which nothing was written
