@@ -15,7 +15,25 @@ import (
 // maxRunFolders is the largest number of runs that one argument may name: 500 tests with ten runs each.
 const maxRunFolders = 5000
 
-// readSides reads the sides of a comparison from the command's arguments. If
+// runReader reads the records of runs.
+type runReader func(paths []string) ([]compare.Run, error)
+
+func readWhole(paths []string) ([]compare.Run, error) { return rundir.ReadRuns(paths, nil) }
+
+// readBriefly reads enough of each record to tell its test and its side.
+func readBriefly(paths []string) ([]compare.Run, error) {
+	runs := make([]compare.Run, len(paths))
+	for i, path := range paths {
+		record, err := results.ReadBrief(path)
+		if err != nil {
+			return nil, err
+		}
+		runs[i] = compare.Run{Path: path, Record: record}
+	}
+	return runs, nil
+}
+
+// sides reads the sides of a comparison from the command's arguments. If
 // there is a "--" among them, each group between separators is a side.
 //
 // Without "--", each argument is a side, with two exceptions. A single folder
@@ -24,19 +42,19 @@ const maxRunFolders = 5000
 //
 // dash is the number of arguments before the first "--". It is negative if
 // there is none.
-func readSides(words []string, dash int) ([]compare.Side, error) {
+func (read runReader) sides(words []string, dash int) ([]compare.Side, error) {
 	if dash >= 0 {
-		return explicitSides(words, dash)
+		return read.explicitSides(words, dash)
 	}
 	words = WithoutSuiteFiles(words)
 	if len(words) == 1 {
-		return folderSides(words[0])
+		return read.folderSides(words[0])
 	}
 	each := make([]compare.Side, len(words))
 	var all []compare.Run
 	single := true
 	for i, word := range words {
-		runs, err := readSide(word)
+		runs, err := read.side(word)
 		if err != nil {
 			return nil, err
 		}
@@ -51,7 +69,7 @@ func readSides(words []string, dash int) ([]compare.Side, error) {
 }
 
 // explicitSides returns the sides if the arguments are separated by "--".
-func explicitSides(words []string, dash int) ([]compare.Side, error) {
+func (read runReader) explicitSides(words []string, dash int) ([]compare.Side, error) {
 	groups := [][]string{words[:dash], nil}
 	for _, word := range words[dash:] {
 		if word == "--" {
@@ -74,7 +92,7 @@ func explicitSides(words []string, dash int) ([]compare.Side, error) {
 			sides[i].Name = filepath.Base(filepath.Clean(group[0]))
 		}
 		for _, word := range WithoutSuiteFiles(group) {
-			runs, err := readSide(word)
+			runs, err := read.side(word)
 			if err != nil {
 				return nil, err
 			}
@@ -87,7 +105,7 @@ func explicitSides(words []string, dash int) ([]compare.Side, error) {
 // folderSides returns the sides that a folder contains. If "run --vs" wrote the
 // folder, they are the sides of that comparison. Otherwise, all runs in the
 // folder are grouped by configuration and target.
-func folderSides(word string) ([]compare.Side, error) {
+func (read runReader) folderSides(word string) ([]compare.Side, error) {
 	if Reader.Holds(word) {
 		found, err := readOrder(word, "")
 		if err != nil {
@@ -95,7 +113,7 @@ func folderSides(word string) ([]compare.Side, error) {
 		}
 		return found.Sides, nil
 	}
-	runs, err := readSide(word)
+	runs, err := read.side(word)
 	if err != nil {
 		return nil, err
 	}
@@ -105,9 +123,9 @@ func folderSides(word string) ([]compare.Side, error) {
 	return grouped(runs)
 }
 
-// readSide reads the runs named by one argument, which may be a run's folder,
+// side reads the runs named by one argument, which may be a run's folder,
 // its run.json, a folder that contains runs, or a quoted pattern.
-func readSide(word string) ([]compare.Run, error) {
+func (read runReader) side(word string) ([]compare.Run, error) {
 	paths, err := runPaths(word)
 	if err != nil {
 		return nil, app.Usage(err)
@@ -115,7 +133,7 @@ func readSide(word string) ([]compare.Run, error) {
 	if len(paths) > maxRunFolders {
 		return nil, app.Usagef("%s: %d runs exceed the limit of %d", word, len(paths), maxRunFolders)
 	}
-	return rundir.ReadRuns(paths, nil)
+	return read(paths)
 }
 
 func runPaths(word string) ([]string, error) {

@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -45,7 +46,7 @@ func compareTests(tests []compare.Test, primary *assess.Metric, gates []compare.
 }
 
 // ReadTests returns the tests that the arguments of a command name, which are at least one, and
-// warns of the runs that it has left out. readSides describes words and dash.
+// warns of the runs that it has left out. runReader.sides describes words and dash.
 func ReadTests(words []string, dash int) (tests []compare.Test, warnings notice.List, err error) {
 	if dir := WholeSuite(pathsOf(words)); dir != "" && dash < 0 && len(rundir.Below(dir, comparesSystems)) > 0 {
 		return readComparisons(dir) // with each test as a side, its systems would be pooled
@@ -54,13 +55,11 @@ func ReadTests(words []string, dash int) (tests []compare.Test, warnings notice.
 	if oneFolder && !Reader.Holds(words[0]) && slices.ContainsFunc(pathsOf(words), hasOnlyDeeperRuns) {
 		return readComparisons(words[0])
 	}
-	sides, err := readSides(words, dash)
-	if err != nil {
+	if err := refuseTooMany(words, dash); err != nil {
 		return nil, nil, err
 	}
-	tests = []compare.Test{{Sides: sides}}
-	if !oneFolder { // each side of one folder holds repetitions already
-		tests, warnings = testsOf(sides)
+	if tests, warnings, err = runReader(readWhole).tests(words, dash); err != nil {
+		return nil, nil, err
 	}
 	var found contents
 	for _, path := range pathsOf(words) {
@@ -69,6 +68,36 @@ func ReadTests(words []string, dash int) (tests []compare.Test, warnings notice.
 		}
 	}
 	return found.withGaps(tests), slices.Concat(warnings, found.warnings()), nil
+}
+
+// tests reads the sides that the arguments name, and divides their runs into tests.
+func (read runReader) tests(words []string, dash int) ([]compare.Test, notice.List, error) {
+	sides, err := read.sides(words, dash)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(words) == 1 && dash < 0 { // each side of one folder holds repetitions already
+		return []compare.Test{{Sides: sides}}, nil, nil
+	}
+	tests, warnings := testsOf(sides)
+	return tests, warnings, nil
+}
+
+// refuseTooMany returns an error if a side has too many runs of one test, before whole records
+// take seconds and gigabytes to read. It leaves other errors to that reading.
+func refuseTooMany(words []string, dash int) error {
+	count := lists.SumOf(words, func(word string) int {
+		paths, _ := runPaths(word)
+		return len(paths)
+	})
+	if count <= compare.MaxRuns {
+		return nil
+	}
+	tests, _, _ := runReader(readBriefly).tests(words, dash)
+	if err := compare.CheckRunCounts(tests); err != nil {
+		return app.Usage(err)
+	}
+	return nil
 }
 
 // readComparisons is ReadTests for one folder without runs of its own. Only comparisons
@@ -100,7 +129,7 @@ func pathsOf(words []string) (paths []string) {
 	for _, word := range words {
 		matches := []string{word}
 		if _, err := os.Stat(word); err != nil {
-			matches, _ = filepath.Glob(word) // readSides reports a bad pattern
+			matches, _ = filepath.Glob(word) // runPaths reports a bad pattern
 		}
 		paths = append(paths, matches...)
 	}
