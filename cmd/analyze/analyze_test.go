@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -13,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"slotbench/internal/base/lists"
 	"slotbench/internal/testkit"
 )
 
@@ -53,7 +53,6 @@ func TestGolden(t *testing.T) {
 		{"first.table", exitOK, []string{"keys", "testdata/shop.csv"}},
 		{"shop.table", exitOK, []string{"keys", "testdata/shop.csv", "--by", "ops", "--top", "5", "--slots", "1024,16384", "--details"}},
 		{"shop.md", exitOK, []string{"keys", "testdata/shop.csv", "--format", "markdown", "--nodes", "4", "--top", "3"}},
-		{"shop.csv", exitOK, []string{"keys", "testdata/shop.csv", "--format", "csv", "--slots", "1024", "--top", "4"}},
 		{"shop.json", exitOK, []string{"keys", "testdata/shop.csv", "--format", "json", "--slots", "1024", "--top", "4", "--threads", "1"}},
 		{"keys.table", exitOK, []string{"keys", "testdata/keys.txt", "--top", "4"}},
 		{"keys.md", exitOK, []string{"keys", "testdata/keys.txt", "--format", "markdown", "--top", "4"}},
@@ -115,33 +114,6 @@ func equalJSON(t *testing.T, got, want any, path string) {
 		if got != want {
 			t.Fatalf("%s = %v, want %v", path, got, want)
 		}
-	}
-}
-
-// TestCSVAddsUp checks that all rows of the CSV have the same length, and that
-// the key counts per slot and per node both add up to the total.
-func TestCSVAddsUp(t *testing.T) {
-	stdout, _ := analyzeOK(t, "", "keys", "testdata/shop.csv", "--format", "csv", "--slots", "2048,32768")
-	rows, err := csv.NewReader(strings.NewReader(stdout)).ReadAll()
-	if err != nil {
-		t.Fatal(err)
-	}
-	sums, rowsOf := map[string]int{}, map[string]int{}
-	for _, row := range rows[1:] {
-		kind := row[0]
-		if kind == "slot" {
-			kind += row[1]
-		}
-		n := 0
-		_, _ = fmt.Sscan(row[4], &n)
-		sums[kind] += n
-		rowsOf[kind]++
-	}
-	if sums["total"] != 401 || sums["node"] != 401 || sums["slot2048"] != 401 || sums["slot32768"] != 401 {
-		t.Fatalf("keys by row kind = %v, want 401 each for total, node, slot2048 and slot32768", sums)
-	}
-	if rowsOf["slot2048"] != 2048 || rowsOf["slot32768"] != 32768 || rowsOf["node"] != 3 {
-		t.Fatalf("rows by kind = %v, want one per slot and one for each of 3 nodes", rowsOf)
 	}
 }
 
@@ -245,6 +217,15 @@ func TestInterrupt(t *testing.T) {
 		report := decode(t, out.String()).(map[string]any)
 		if keys := report["keys"].(float64); report["partial"] != true || keys < 1 || keys > 100_000 {
 			t.Fatalf("partial = %v with %v keys, want true with 1 to 100000 keys", report["partial"], keys)
+		}
+	}
+}
+
+func TestJSONHasEverySlotOfEachCount(t *testing.T) {
+	r := keysReport(t, "", "testdata/shop.csv", "--slots", "2048,32768")
+	for i, slots := range []int{2048, 32768} {
+		if keys := r.BySlots[i].Histogram; len(keys) != slots || lists.Sum(keys) != 401 {
+			t.Errorf("%d keys in %d slots, want 401 in %d", lists.Sum(keys), len(keys), slots)
 		}
 	}
 }

@@ -211,7 +211,7 @@ func TestBalanceWeighsTheDoubtsOfAPlan(t *testing.T) {
 	}
 	apply := []string{"--apply", "--log", filepath.Join(t.TempDir(), "log")}
 	useless := command(16000, 16004, 1, 0)
-	expect(t, append(useless, "--format", "json"), `"kind":"plan_file"`, doubt, "Nothing moves")
+	expect(t, append(useless, "--format", "json"), `"code":"plan_file"`, doubt, "Nothing moves")
 	code, stdout, stderr := analyze(t, "", slices.Concat(useless, apply)...)
 	owners, err := n.Topology(t.Context())
 	if err != nil || code != exitFailed || !strings.Contains(stdout, doubt) || owners.Owner(16000) == owners.Owner(0) {

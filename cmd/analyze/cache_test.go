@@ -43,7 +43,7 @@ func TestCacheAnswers(t *testing.T) {
 	expect(t, append(args, "--maxmemory", "52mb"), "52.0 MB give ", "All keys so far fit into 110 MB", "100 % from the RDB file", "!too short")
 	expect(t, append(args, "--nodes", "2", "--format", "markdown"), "on each of 2 nodes", "misses by eviction")
 	expect(t, append(args, "--format", "html"), "<svg")
-	expect(t, append(args, "--format", "csv"), "policy,nodes,maxmemory,hit_ratio", "allkeys-lfu,1,110000000,1,")
+	expect(t, append(args, "--format", "csv-curve"), "policy,nodes,maxmemory_bytes,hit_share", "allkeys-lfu,1,110000000,1,")
 }
 
 func TestCacheGivesNoFigureBeyondItsData(t *testing.T) {

@@ -19,7 +19,6 @@ func TestMonitorCountsOnlyTheConnectionsOfOthers(t *testing.T) {
 	}
 	for format, want := range map[string]string{
 		"json":        `"clients_by_node":[{"addr":"` + addr + `","connections":7,"reads":0,"reads_share":null}]`,
-		"csv":         "\nclients,," + addr + ",,,,,,,,,,,,,,,7,0\n",
 		"csv-clients": "\n" + addr + ",,7,0,,",
 		"markdown":    "Connections and reads by node",
 	} {

@@ -207,7 +207,7 @@ func TestDiffForecast(t *testing.T) {
 		t.Errorf("%+v, in %v and %v days", f, *f.DaysToReserve, *f.DaysToFull)
 	}
 	expect(t, append([]string{"diff"}, args...), "node 2 cuts into its headroom 20 days after NEW")
-	for format, want := range map[string]string{"html": "if this goes on", "csv": "kind,job:{a}:*,grew,180000,", "markdown": "`job:{a}:*`"} {
+	for format, want := range map[string]string{"html": "if this goes on", "csv-patterns": "\njob:{a}:*,grew,", "markdown": "`job:{a}:*`"} {
 		expect(t, append([]string{"diff", "--format", format}, args...), want)
 	}
 	args[0], args[1] = args[1], args[0]

@@ -158,6 +158,7 @@ func TestUsedMemoryBoundsAPlanOfNodes(t *testing.T) {
 	if err := json.Unmarshal([]byte(expect(t, []string{"diff", before, after, "--interval", "1d", "--format", "json"})), &report); err != nil {
 		t.Fatal(err)
 	}
+	report["slotbench_diff"] = 1
 	report["by_used_memory"] = map[string]any{"old_used_memory": 1e6, "new_used_memory": 2e6, "growth": 1e6}
 	delete(report, "trend")
 	delete(report, "slots")

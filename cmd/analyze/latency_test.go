@@ -76,14 +76,14 @@ func TestLatencyOnlyReadsAndShowsNoValue(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, format := range output.Standard {
+		for _, format := range output.WithTables("slow-log-before") {
 			var out strings.Builder
 			r.Before.SlowLog = slices.DeleteFunc(r.Before.SlowLog, func(c latency.SlowCommand) bool { return c.Command != "SET" && c.Command != "EVAL" })
 			if err := report.Output(r).Write(&out, format, human.Style{}); err != nil {
 				t.Fatal(err)
 			}
 			text := out.String()
-			hasKeys := format != output.CSVSummary
+			hasKeys := format != output.CSV && format != output.CSVSummary
 			if strings.Contains(text, "secret") || strings.Contains(text, "cart:ann") != (hasKeys && keyNames) || strings.Contains(text, "cart:") != hasKeys {
 				t.Errorf("%s, with key names %v:\n%s", format, keyNames, text)
 			}

@@ -121,7 +121,8 @@ func TestMemoryThatIsNotKeys(t *testing.T) {
 	s.Text("SET", "c", strings.Repeat("d", 5000))
 	expect(t, []string{"keys", s.url}, "(used_memory)", "SCRIPT FLUSH", "2 (1 key, 5.", "!unexplained:")
 	expect(t, []string{"keys", s.url, "--format", "html"}, "scripts and functions")
-	expect(t, []string{"keys", s.url, "--format", "csv"}, "/scripts,", "\ndatabase,")
+	expect(t, []string{"keys", s.url, "--format", "csv-memory"}, "\nscripts,")
+	expect(t, []string{"keys", s.url, "--format", "csv-databases"}, "\n2,")
 	expect(t, []string{"keys", s.url, "--db", "2"}, "(used_memory).", "!unexplained")
 }
 

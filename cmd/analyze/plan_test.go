@@ -29,7 +29,7 @@ func TestPlanGolden(t *testing.T) {
 	}{
 		{"plan.table", append(when, "--rate", "1kB/s", "--window", "Mon-Fri 02:00-02:01 Europe/Berlin")},
 		{"plan.md", []string{"--nodes", "2", "--add", "1", "--format", "markdown"}},
-		{"plan.csv", append(when, "--remove", "1", "--rate", "100keys/s", "--format", "csv")},
+		{"plan.csv", append(when, "--remove", "1", "--rate", "100keys/s", "--format", "csv-moves")},
 		{"plan-count.table", []string{"--by", "count", "--weights", "1,1,2"}},
 		{"plan-whatif.table", []string{"--what-if", "2..5"}},
 		{"plan-emit.json", []string{"--emit", "plan", "--addrs", "10.0.0.1:6379,10.0.0.2:6379,10.0.0.3:6379"}},

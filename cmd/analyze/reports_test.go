@@ -50,12 +50,6 @@ var reportCases = []reportCase{
 	{"", "claims"},
 }
 
-// filterPlaces holds the place of the last released column in csv-summary and csv. Unlike the
-// golden files, it never changes.
-var filterPlaces = map[string][2]int{
-	"keys": {14, 15}, "top": {17, 14}, "templates": {14, 35}, "diff": {23, 15}, "size": {20, 12}, "cache": {17, 16}, "plan": {18, 19},
-}
-
 func readFile(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -99,9 +93,10 @@ func allFormats(t *testing.T, args ...string) map[string]string {
 		format := cmp.Or(map[string]string{"txt": output.Table, "md": output.Markdown}[ending], ending+table)
 		outputs[format] = readFile(t, filepath.Join(folder, file.Name()))
 	}
-	if stdout != outputs[output.CSVSummary] {
-		t.Errorf("the file differs from the output:\n%s%s", outputs[output.CSVSummary], stdout)
+	if stdout != outputs[output.CSV] || outputs[output.CSVSummary] != "" {
+		t.Errorf("want the summary once, in the plain file:\n%s%s", outputs[output.CSV], stdout)
 	}
+	outputs[output.CSVSummary] = stdout
 	return outputs
 }
 
@@ -147,14 +142,6 @@ func TestEveryReport(t *testing.T) {
 				t.Errorf("the columns depend on the result:\n%s\n%s", earlier, header)
 			}
 			headers[args[0]] = header
-			place := func(format string) int {
-				names, _, _ := strings.Cut(outputs[format], "\n")
-				return 1 + slices.Index(strings.Split(names, ","), "filter")
-			}
-			want, pinned := filterPlaces[args[0]]
-			if got := [2]int{place(output.CSVSummary), place(output.CSV)}; pinned && got != want && !slices.Contains(args, "--what-if") {
-				t.Errorf("filter is column %v of csv-summary and csv, want %v: a new column goes after it; see package report", got, want)
-			}
 			if c.name != "" {
 				testkit.Golden(t, filepath.Join(golden, c.name+".txt"), transcript(c.line, outputs))
 			}
@@ -256,6 +243,25 @@ func TestOutRemovesTheTablesOfAnEarlierReport(t *testing.T) {
 		expect(t, []string{"keys", writeKeys(t, numbered(pattern, 5, 10)), "--out", folder})
 		if _, err := os.Stat(filepath.Join(folder, "analyze-keys-tags.csv")); (err == nil) != (i == 0) {
 			t.Errorf("the table of tags after %s: %v", pattern, err)
+		}
+	}
+}
+
+func TestTheCSVOfTopIsAnInput(t *testing.T) {
+	writeInputs(t)
+	for _, input := range []string{"new.rdb", writeKeys(t, numbered("-%d", 5, 10))} {
+		const all = "--top=2000"
+		written := writeFile(t, "top.csv", expect(t, []string{"top", input, all, "--format=csv"}))
+		want, got := rowsByColumn(t, "top", input, all, "--format=csv"), rowsByColumn(t, "top", written, all, "--format=csv")
+		if len(got) != len(want) {
+			t.Fatalf("%s: %d keys, want %d", input, len(got), len(want))
+		}
+		for i := range want {
+			for column := range strings.FieldsSeq("key type memory_bytes elements encoding expires ttl_s database slot") {
+				if got[i][column] != want[i][column] {
+					t.Fatalf("%s: %s differs: got %v, want %v", input, column, got[i], want[i])
+				}
+			}
 		}
 	}
 }

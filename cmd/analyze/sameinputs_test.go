@@ -63,12 +63,12 @@ func TestCopiesCountOnce(t *testing.T) {
 	for _, inputs := range [][]string{
 		{folder}, {first, second, first}, {part("all", folder)}, {part("1", first), part("2", stale), part("3", second)},
 	} {
-		text := expect(t, append([]string{"keys", "--format", "json"}, inputs...), `"keys":900,`, `"kind":"duplicate"`)
-		if strings.Contains(text, `"kind":"overlap"`) || strings.Contains(text, "missing_keys") {
-			t.Errorf("%s: a needless doubt: %s", inputs, text[strings.Index(text, "input_doubts"):])
+		text := expect(t, append([]string{"keys", "--format", "json"}, inputs...), `"keys":900,`, `"code":"duplicate"`)
+		if strings.Contains(text, `"code":"overlap"`) || strings.Contains(text, "missing_keys") {
+			t.Errorf("%s: a needless doubt: %s", inputs, noticesOf(t, text).Codes())
 		}
 	}
-	expect(t, []string{"keys", "--format", "json", stale, part("both", first, second)}, `"kind":"overlap"`)
+	expect(t, []string{"keys", "--format", "json", stale, part("both", first, second)}, `"code":"overlap"`)
 }
 
 func TestTheSameLogUnderAnotherNameCountsOnce(t *testing.T) {
@@ -104,11 +104,11 @@ func TestLogsOfDifferentLengthsShowAnEvenCluster(t *testing.T) {
 		}
 		logs = append(logs, writeFile(t, "monitor.log", log.String()))
 	}
-	const note = `"kind":"common_time"`
+	const note = `"code":"common_time"`
 	expect(t, append([]string{"plan", "--nodes", "3", "--by", "ops", "--format", "json"}, logs...), `"slots_moved":0,`, note)
 	expect(t, append([]string{"size", writeKeys(t, keys), "--node-memory", "1gb", "--node-rate", "500"}, logs...), "897.5 ops/s")
 	parts := lists.Map(logs, func(log string) string { return writeFile(t, "part", expect(t, []string{"keys", "--partial", log})) })
-	expect(t, append([]string{"keys", "--format", "json"}, parts...), `"kind":"different_times"`)
+	expect(t, append([]string{"keys", "--format", "json"}, parts...), `"code":"different_times"`)
 }
 
 func TestAReplicaBesideItsPrimaryCountsOnce(t *testing.T) {
@@ -137,7 +137,7 @@ func TestOverlapIsSeenInTheKeys(t *testing.T) {
 		"other keys": {numbered("cart:%d", 3000, 10), false},
 	} {
 		text := expect(t, []string{"top", "--format", "json", all, writeFile(t, "dump.rdb", rdbOf(c.other))})
-		if strings.Contains(text, `"kind":"overlap"`) != c.overlap {
+		if strings.Contains(text, `"code":"overlap"`) != c.overlap {
 			t.Errorf("%s: want an overlap: %t", name, c.overlap)
 		}
 	}
@@ -155,12 +155,12 @@ func TestAMissingNodeIsInEveryOutput(t *testing.T) {
 	} {
 		expect(t, args, doubt)
 	}
-	expect(t, []string{"size", part, "--node-memory", "1Gi", "--format", "csv"}, ",input_doubts,filter\n", ",missing_keys,\n")
+	expect(t, []string{"size", part, "--node-memory", "1Gi", "--format", "csv"}, ",notices\n", ",missing_keys")
 	all := writeKeys(t, keys)
 	week := writeFile(t, "week.json", expect(t, []string{"diff", most, all, "--interval", "1 week", "--format", "json"}))
 	expect(t, []string{"size", all, "--node-memory", "8g", "--growth", week}, "#growth_in_doubt", "OLD: "+doubt)
 	rest := writeKeys(t, shard(keys, 2, 3))
-	if text := expect(t, []string{"keys", part, rest, "--format", "json"}); strings.Contains(text, "input_doubts") {
+	if text := expect(t, []string{"keys", part, rest, "--format", "json"}); strings.Contains(text, "missing_keys") {
 		t.Error("the doubt stays although the node was added")
 	}
 }

@@ -59,7 +59,7 @@ func TestSizeTakesTheRateOfACapacityRun(t *testing.T) {
 	found := results.CapacityFinding{PerSec: 150_000}
 	args := append([]string{"size", keys, "--rate", "100k", "--growth", "50%"}, bareNode...)
 	expect(t, append(args, "--node-rate", folder(results.Capacity{Primaries: 3, Idle: found})), "4 nodes of", "Requests decide", "50,000/s")
-	for format, want := range map[string]string{"html": "limit of requests", "csv": "\n4,true,true,", "markdown": " 4 |"} {
+	for format, want := range map[string]string{"html": "limit of requests", "csv": ",true,4,", "markdown": " 4 |"} {
 		expect(t, append(args, "--node-rate", "50k", "--format", format), want)
 	}
 	for want, c := range map[string]results.Capacity{
@@ -86,7 +86,7 @@ func TestSizePrintsATestThatFitsItsNodes(t *testing.T) {
 	for flags, want := range map[string][]string{
 		"--node-memory 1gb":                   {fit + " -o sized.yaml", capacity},
 		"--node-memory 1gb --server valkey-9": {fit + " --server valkey-9 -o sized.yaml", capacity},
-		"--node-memory 4.5mb --headroom 0%":    {fit + " -o sized.yaml", capacity + " -c 8"},
+		"--node-memory 4.5mb --headroom 0%":   {fit + " -o sized.yaml", capacity + " -c 8"},
 	} {
 		if got := sizeOf(t, append(strings.Fields(flags), dump)...).Commands; !slices.Equal(got, want) {
 			t.Errorf("%s: the commands are %q, want %q", flags, got, want)
@@ -177,7 +177,7 @@ func TestSizeRefuses(t *testing.T) {
 		"--node-memory 1gb " + keys:              "given twice",
 		"--node-memory 4mb":                      "a smaller --empty-server",
 		"--node-memory lots":                     "want bytes",
-		"--node-memory 1gb --headroom 100%":       "--headroom",
+		"--node-memory 1gb --headroom 100%":      "--headroom",
 		"--node-memory 1gb --growth 2":           "want percent",
 		"--node-memory 1gb --growth -5%":         "--growth",
 		"--node-memory 1gb --growth " + keys:     "want the output of analyze diff",

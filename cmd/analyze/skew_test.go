@@ -17,11 +17,11 @@ func TestGuessedSlotsAreNoFacts(t *testing.T) {
 		expect(t, []string{"keys", folder, "--by", "keys", "--details", "--format", format},
 			"the hash tag {", "slot ranges of the nodes are unknown", "!more slots", "!uneven ownership", "! 0 slots", "!-16383")
 	}
-	expect(t, []string{"keys", folder, "--format", "csv-nodes"}, ",filter,slots_guessed,covered_slots\n", ",true,\n", "!,false,\n")
-	expect(t, []string{"keys", folder, "--format", "csv"}, "node,,5,,0,", "!-16383")
+	expect(t, []string{"keys", folder, "--format", "csv-nodes"}, ",slots_guessed,", ",true,", "!,false,")
+	expect(t, []string{"keys", folder, "--format", "csv-table"}, "!-16383")
 	expect(t, []string{"keys", folder, "--format", "json"}, `"slots_guessed":true`, "#empty_slots_assumed")
 	expect(t, []string{"plan", folder}, "empty slots are assumed", "!0 → 2,73")
-	expect(t, []string{"plan", folder, "--format", "csv-nodes"}, ",filter,slots_guessed\n", ",true\n", "!,false\n")
+	expect(t, []string{"plan", folder, "--format", "csv-nodes"}, ",slots_guessed,", ",true,", "!,false,")
 }
 
 // TestEqualTagsAreListedButNotBlamed has nine of them, of which four fall on the first of three nodes.
@@ -45,7 +45,7 @@ func TestSeveralSizes(t *testing.T) {
 	for _, format := range []string{"table", "markdown", "html"} {
 		expect(t, append(args, "--format", format), "3, 6 and 12 assumed nodes", last, "--nodes 3 --by bytes")
 	}
-	expect(t, append(args, "--format", "csv"), ",filter,nodes,", ",3,,,\n", ",6,,,\n", ",12,,,\n")
+	expect(t, append(args, "--format", "csv-skew"), "nodes,", "\n3,", "\n6,", "\n12,")
 	if r := keysReport(t, "", args[1:]...); len(r.ByNodes) != 3 || len(r.ByNodes[2].Nodes) != 12 || r.ByNodes[0].Skew.Keys != r.Skew.Keys {
 		t.Errorf("by_nodes = %+v", r.ByNodes)
 	}
@@ -88,7 +88,7 @@ func TestTheReportBeginsWithTheSlotSkew(t *testing.T) {
 		"--nodes 3,6": "Slot skew: 2.000 and 4.000 by bytes, on 3 and 6 assumed nodes.\nCause: the key b.\n3 keys take 600 B in all.\n",
 		"--nodes 1":   "3 keys take",
 		"--format csv-table": "node,keys,memory_bytes,requests,cpu_us,load_share,skew_ratio,nodes,slots,ranges,metric,topology_assumed,cause," +
-			"largest,largest_share,filter,covered_slots\n0,1,400,1,,0.6666667,2,3,5461,0-5460,bytes,true,the key b,,,,\n1,1,100,1,,0.1666667,0.5,3,5462,5461-10922,bytes,true,,",
+			"largest,largest_share,covered_slots,filter\n0,1,400,1,,0.6666667,2,3,5461,0-5460,bytes,true,the key b,,,,\n1,1,100,1,,0.1666667,0.5,3,5462,5461-10922,bytes,true,,",
 	} {
 		if _, stdout, stderr := analyze(t, keys, strings.Fields("keys - "+flags)...); !strings.HasPrefix(stdout, want) {
 			t.Errorf("%q: got %.400q %s, want %q", flags, stdout, stderr, want)

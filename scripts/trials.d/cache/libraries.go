@@ -193,7 +193,7 @@ func runLibraries(ctx context.Context, o options, dir string) error {
 	table.Row("\t\t\t\t\tmeasured, predicted\tmeasured, predicted")
 	within := 0
 	for i, c := range libraryCases {
-		var r report
+		var r cache.Report
 		if failures[i] == nil {
 			failures[i] = analyzeInto(ctx, o, &r, args[i])
 		}
@@ -206,11 +206,13 @@ func runLibraries(ctx context.Context, o options, dir string) error {
 		if c.recordedRoom > 0 {
 			recorded = "full"
 		}
+		doubts := r.Notices.Of(cache.ModelDisagrees, cache.ModelInexact, cache.LeftOut, cache.CountsKeys, cache.RefusedWrites,
+			cache.UnknownSizes)
 		switch {
 		case off <= libraryTolerance:
 			within++
-		case len(r.Doubts) > 0:
-			verdict = "off, with a warning: " + r.Doubts[0].Text
+		case len(doubts) > 0:
+			verdict = "off, with a warning: " + doubts[0].Text
 		default:
 			verdict = "off"
 			failures[i] = trial.Verdict(fmt.Errorf("case %d: the prediction is off by more than 3 points, without a warning", i+1))
@@ -224,7 +226,7 @@ func runLibraries(ctx context.Context, o options, dir string) error {
 }
 
 // compare returns both ratios as measured and predicted, and the larger difference.
-func (c *libraryCase) compare(measured ratios, r *report) (application, keyspace string, off float64) {
+func (c *libraryCase) compare(measured ratios, r *cache.Report) (application, keyspace string, off float64) {
 	pair := func(measured float64, predicted *float64) string {
 		if predicted == nil {
 			off = 1

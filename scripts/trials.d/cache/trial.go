@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"slotbench/internal/app/analyze/cache"
-	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -114,7 +113,7 @@ func runCases(ctx context.Context, o options) error {
 
 // predict runs analyze, and returns its hit ratio with the server's for the same reads.
 func predict(ctx context.Context, o options, c *testCase, m *measurement) (predicted, measured float64, err error) {
-	var r report
+	var r cache.Report
 	err = analyzeInto(ctx, o, &r, append(m.files,
 		"--policy", c.policy, "--server", m.server, "--maxmemory", fmt.Sprint(m.maxmemory), "--empty-server", fmt.Sprint(m.emptyBytes)))
 	if err != nil {
@@ -131,14 +130,8 @@ func predict(ctx context.Context, o options, c *testCase, m *measurement) (predi
 	return *r.Answers[0].Hits, measured, nil
 }
 
-// report is the JSON of analyze cache.
-type report struct {
-	cache.Report
-	Doubts []keyset.StoredNotice `json:"input_doubts"`
-}
-
 // analyzeInto runs analyze cache, and leaves its command line next to the first input.
-func analyzeInto(ctx context.Context, o options, r *report, args []string) error {
+func analyzeInto(ctx context.Context, o options, r *cache.Report, args []string) error {
 	line := append([]string{trial.Program("analyze"), "cache", "--format", "json"}, args...)
 	if err := os.WriteFile(args[0]+".command", fmt.Appendln(nil, strings.Join(line, " ")), 0o644); err != nil {
 		return err

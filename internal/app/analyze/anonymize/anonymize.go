@@ -113,11 +113,11 @@ func (c *column) text(k *keyset.Key, key []byte) string {
 // which the first key has a value.
 var columns = []column{
 	{"key", func(*keyset.Key) bool { return true }, nil},
-	{"bytes", func(k *keyset.Key) bool { return k.HasBytes }, func(k *keyset.Key) string { return report.Uint(k.Bytes) }},
-	{"ops", func(k *keyset.Key) bool { return k.HasOps }, func(k *keyset.Key) string { return report.Uint(k.Ops) }},
+	{"bytes", func(k *keyset.Key) bool { return k.HasBytes }, func(k *keyset.Key) string { return strconv.FormatUint(k.Bytes, 10) }},
+	{"ops", func(k *keyset.Key) bool { return k.HasOps }, func(k *keyset.Key) string { return strconv.FormatUint(k.Ops, 10) }},
 	{"type", hasKind, func(k *keyset.Key) string { return k.Kind.String() }},
 	{"encoding", hasKind, func(k *keyset.Key) string { return k.Encoding.String() }},
-	{"num_elements", hasKind, func(k *keyset.Key) string { return report.Uint(k.Elements) }},
+	{"num_elements", hasKind, func(k *keyset.Key) string { return strconv.FormatUint(k.Elements, 10) }},
 	{"ttl", func(k *keyset.Key) bool { return k.HasTTL }, func(k *keyset.Key) string { return strconv.Itoa(ttlSeconds[k.TTL]) }},
 }
 

@@ -198,31 +198,3 @@ func (r *Report) nodeSection() human.Section {
 	}
 	return section
 }
-
-// Sheet implements report.Report. It has a row for each policy and size with a figure.
-func (r *Report) Sheet() [][]string {
-	rows := [][]string{{"policy", "nodes", "maxmemory", "hit_ratio", "at_least", "at_most", "refused_writes"}}
-	for _, cause := range causesOf(&r.Ceiling.simulated.Misses) {
-		rows[0] = append(rows[0], "misses_"+cause.column)
-	}
-	rows[0] = append(rows[0], "keyspace_hit_ratio", "unconfirmed_hit_ratio")
-	for _, curve := range r.Curves {
-		for _, p := range curve.Points {
-			hits, keyspaceHits, unconfirmed := report.Float(*p.Hits), report.Float(*p.KeyspaceHits), ""
-			if p.Unconfirmed != nil {
-				unconfirmed = hits
-				hits = ""
-				keyspaceHits = ""
-			}
-			row := []string{
-				string(curve.Policy), report.Uint(uint64(r.Assumed.Nodes)), report.Uint(uint64(p.Bytes)),
-				hits, report.Float(p.AtLeast), report.Float(p.AtMost), report.Float(p.Refused),
-			}
-			for _, cause := range causesOf(p.Misses) {
-				row = append(row, report.Float(cause.share))
-			}
-			rows = append(rows, append(row, keyspaceHits, unconfirmed))
-		}
-	}
-	return rows
-}

@@ -4,13 +4,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"strings"
 	"testing"
 
+	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/accesses"
 	"slotbench/internal/keys/hitcurve"
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 )
 
 // halfFull returns the report for even reads of 400 keys of 100 kB, on a server of 21 MB
@@ -87,7 +91,7 @@ func TestTheModelIsTestedOnTheRecordedServer(t *testing.T) {
 		answer, err := json.Marshal(r.Answers[0])
 		confident := c.agrees
 		if err != nil || len(r.Present.Checks) != c.checks || r.Present.Agrees != confident || doubts.Has(ModelDisagrees) == confident ||
-			strings.Contains(string(answer), `"hit_ratio":null`) == confident || (r.Sheet()[1][3] != "") != confident {
+			strings.Contains(string(answer), `"hit_ratio":null`) == confident || curveHasHits(r) != confident {
 			t.Errorf("%s: %v, %v, %s, %v", c.name, r.Present, doubts, answer, err)
 		}
 		if tested := r.sayPresent(); strings.Contains(tested, " agrees") != c.agrees || strings.Contains(tested, "disagrees") == c.agrees {
@@ -111,8 +115,14 @@ func TestTheHitsOfAScannerAreNotCompared(t *testing.T) {
 func TestRefusedWritesLeaveNoConfidentFigure(t *testing.T) {
 	for writes, confident := range map[int64]bool{0: false, 1: true, 900: false} {
 		r := halfFull(t, agreeing(0), &Refusals{Writes: writes, Policy: "noeviction"}, 0)
-		if r.Notices.Has(RefusedWrites) == confident || (r.Present != nil) != confident || (r.Sheet()[1][3] != "") != confident {
+		if r.Notices.Has(RefusedWrites) == confident || (r.Present != nil) != confident || curveHasHits(r) != confident {
 			t.Errorf("%d refused writes: %v", writes, r.Notices)
 		}
 	}
+}
+
+// curveHasHits reports whether the first row of csv-curve has a hit ratio.
+func curveHasHits(r *Report) bool {
+	first := output.Rows(report.Output(r), "curve")[0]
+	return !reflect.ValueOf(human.FieldNamed(first, "hit_share").Value).IsZero()
 }

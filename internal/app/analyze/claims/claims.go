@@ -121,12 +121,3 @@ func (f Finding) Section(number int) human.Section {
 		Table: report.Summary(report.Data("claim", f.Claim).With("outcome", f.Verdict).With("truth", f.Truth).With("how", f.How)).Table,
 	}
 }
-
-// Sheet returns a row for each claim.
-func (r *Report) Sheet() [][]string {
-	rows := [][]string{{"claim", "verdict", "truth", "how"}}
-	for _, f := range r.Findings {
-		rows = append(rows, []string{f.Claim, string(f.Verdict), f.Truth, f.How})
-	}
-	return rows
-}

@@ -229,7 +229,7 @@ func (r *Report) keysSection() human.Section {
 	t := human.NewTable("key", "now", "before", "db").Names(0).Named("keys")
 	for _, k := range r.Keys {
 		t.PutHidden(report.Data("key", k.Name).With("memory_before_bytes", report.Known(k.OldBytes, !k.AtMost)).
-			With("memory_before_high_bytes", k.OldBytes).With("memory_after_bytes", k.Bytes).WithAdded("database", k.DB))
+			With("memory_before_high_bytes", k.OldBytes).With("memory_after_bytes", k.Bytes).With("database", k.DB))
 	}
 	needsDB := len(r.Databases) > 0
 	for i, name := range report.ShortenAll(lists.Map(shown, func(k Key) string { return k.Name })) {

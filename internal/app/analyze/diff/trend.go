@@ -8,11 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/app/analyze/size"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/base/unpack"
-	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
@@ -21,26 +18,16 @@ import (
 // maxShare limits the growth that a report may lead to.
 const maxShare = 1e6
 
-// storedReport is a Report in JSON.
-type storedReport struct {
-	Report
-	// ByUsedMemory is in reports of 0.15.0 and earlier whose sizes exceeded used_memory. Their Trend follows it.
-	ByUsedMemory *struct {
-		Growth float64 `json:"growth"`
-	} `json:"by_used_memory"`
-}
-
 // Extend reads a Report in JSON, and returns the growth of its new keyset if it
 // goes on for some time, by the same number of bytes a day, as far as its Trend allows.
 func Extend(text []byte, horizon time.Duration) (size.Growth, error) {
-	var stored storedReport
-	r := &stored.Report
+	r := &Report{}
 	var none size.Growth
 	text, err := unpack.DecodeText(text)
 	if err != nil {
 		return none, err
 	}
-	err = json.Unmarshal(text, &stored)
+	err = json.Unmarshal(text, r)
 	switch {
 	case err != nil || r.Version < 1:
 		return none, errors.New("want the output of " + shell.Program("analyze") + " diff --format json")
@@ -51,15 +38,17 @@ func Extend(text []byte, horizon time.Duration) (size.Growth, error) {
 	case r.Unit != "bytes" || r.New.realBytes() <= 0:
 		return none, errors.New("the report has no sizes")
 	}
-	if stored.ByUsedMemory != nil {
-		r.Growth = stored.ByUsedMemory.Growth
+	if r.Version < Version {
+		if err := r.convert(text); err != nil {
+			return none, fmt.Errorf("the report is damaged: %w", err)
+		}
 	}
 	times := horizon.Seconds() / r.Seconds
 	g := size.Growth{
 		Share: max(0, r.Growth) * times / r.New.realBytes(),
 		From:  fmt.Sprintf("%s in %s, continued for %s", r.signed(r.Growth), span(r.Seconds), span(horizon.Seconds())),
 	}
-	if t := r.Trend; t != nil { // a report of an earlier release has none
+	if t := r.Trend; t != nil {
 		g.Share = max(0, t.bytesAfter(horizon.Seconds(), r.Seconds)) / r.New.realBytes()
 		if math.Abs(r.Growth-t.Lasting.Bytes) > notableTrend*math.Abs(r.Growth) {
 			g.From = fmt.Sprintf("of %s in %s, it continues %s for %s", r.signed(r.Growth), span(r.Seconds),
@@ -79,8 +68,7 @@ func Extend(text []byte, horizon time.Duration) (size.Growth, error) {
 		g.Notices.Addf(outsideContinued, "Outside its keys, each node gains %s, as used_memory did.", human.Bytes(g.NodeBytes))
 	}
 	g.Remark = human.Clean(strings.Join(g.Notices.Texts(), " "))
-	// These two fields are in the reports of every release.
-	for _, text := range append(report.Doubts(lists.Map(r.InputDoubts, keyset.StoredNotice.Notice)), r.Doubts...) {
+	for _, text := range r.doubts() {
 		g.Notices.Addf(size.GrowthInDoubt, "The growth is in doubt: %s", human.Clean(text))
 	}
 	if !(g.Share <= maxShare) {

@@ -3,7 +3,6 @@ package keys
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/keyset"
@@ -79,21 +78,4 @@ func (r *Report) clientsSection() human.Section {
 		note += fmt.Sprintf(" These are %d of %d nodes; --format csv-clients has all.", report.MaxNodeRows, len(r.Clients))
 	}
 	return human.Section{Title: "Connections and reads by node", Table: report.First(report.MaxNodeRows, t), Notes: human.Say(note)}
-}
-
-// addClients adds a row for each primary and replica.
-func (r *Report) addClients(s *report.Sheet) {
-	for _, c := range r.Clients {
-		row := map[string]string{"kind": "clients", "name": c.Addr, "replica_of": c.ReplicaOf}
-		if c.Connections != nil {
-			row["connections"] = strconv.FormatInt(*c.Connections, 10)
-		}
-		if c.Reads != nil {
-			row["reads"] = strconv.FormatInt(*c.Reads, 10)
-		}
-		if c.ReadsShare != nil {
-			row["value"] = report.Float(*c.ReadsShare)
-		}
-		s.Add(row)
-	}
 }

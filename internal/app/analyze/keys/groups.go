@@ -186,21 +186,6 @@ func putGroupPatterns(t *human.Table, g *groupReport) {
 	}
 }
 
-// addGroupRows adds a row for each group to the Sheet.
-func (r *Report) addGroupRows(s *report.Sheet) {
-	for _, g := range r.Groups {
-		s.Add(map[string]string{
-			"kind":         "group",
-			"name":         g.Group,
-			"keys":         report.Uint(g.Keys),
-			"bytes":        shownIfKnown(g.Bytes, report.Uint).Text,
-			"ops":          shownIfKnown(g.Ops, report.Uint).Text,
-			"value":        report.Float(g.Share),
-			"never_expire": shownIfKnown(g.Forever, report.Uint).Text,
-		})
-	}
-}
-
 // keepOffTerminal hides sections on a terminal, where they would scroll the groups away.
 func keepOffTerminal(sections []human.Section) {
 	for i := range sections {

@@ -144,7 +144,7 @@ func (r *Report) tableSection() human.Section {
 				report.Data("load_share", share).With("skew_ratio", report.Known(share*float64(len(size.Nodes)), r.hasSkew(size))).With("nodes", size.Count),
 				report.If(!r.SlotsGuessed, report.Data("slots", n.Slots).With("ranges", n.Range)),
 				report.Data("metric", skew.by).With("topology_assumed", r.Assumed),
-				report.If(i == skew.Fullest, causes.causeCell()), report.If(i == skew.Fullest, causes.Largest.data()), human.Shown("").WithAdded("covered_slots", r.CoveredSlots))...)
+				report.If(i == skew.Fullest, causes.causeCell()), report.If(i == skew.Fullest, causes.Largest.data()), report.Data("covered_slots", r.CoveredSlots))...)
 		}
 	}
 	return human.Section{Only: human.InCSV, Table: t}

@@ -306,7 +306,7 @@ func (r *Report) balanceSection() human.Section {
 		if several {
 			shown = human.Count(nodes)
 		}
-		return human.Shown(shown).WithAdded("nodes", nodes).WithAdded("covered_slots", r.CoveredSlots)
+		return human.Shown(shown).With("nodes", nodes).With("covered_slots", r.CoveredSlots)
 	}
 	for i, own := range r.Skew.known() {
 		for _, size := range r.sizes() {
@@ -380,7 +380,7 @@ func (r *Report) nodesBy(m keyset.Measure) human.Section {
 		row := append([]human.Cell{
 			human.Shown(strconv.Itoa(n.Node)).With("node", n.name()), human.Shown(n.Addr + n.File),
 			report.Guess(r.SlotsGuessed, human.Value("ranges", n.Range, report.Shorten)),
-			report.Guess(r.SlotsGuessed, human.Value("slots", n.Slots, human.Count).WithAdded("slots_guessed", r.SlotsGuessed).WithAdded("covered_slots", r.CoveredSlots)),
+			report.Guess(r.SlotsGuessed, human.Value("slots", n.Slots, human.Count).With("slots_guessed", r.SlotsGuessed).With("covered_slots", r.CoveredSlots)),
 		}, r.Loads(n.Keys, n.Bytes, n.Ops)...)
 		share := report.Share(load(n), total)
 		s.Table.Put(append(row, human.Shown(human.Percent(share)).With("keys_share", n.KeysShare),

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"slotbench/internal/app/analyze/report"
 	"slotbench/internal/keys/keyset"
@@ -73,26 +72,4 @@ func (r *Report) threadsSection() human.Section {
 	}
 	s.Table = report.First(rows, s.Table)
 	return s
-}
-
-// addThreads adds a row for each thread, named NODE/THREAD, and their skew.
-func (r *threadsReport) addThreads(s *report.Sheet) {
-	for _, t := range r.Threads {
-		row := map[string]string{"kind": "thread", "name": t.Node + "/" + strconv.Itoa(t.Thread)}
-		for column, load := range map[string]*uint64{"keys": t.Keys, "bytes": t.Bytes, "ops": t.Ops} {
-			if load != nil {
-				row[column] = report.Uint(*load)
-			}
-		}
-		s.Add(row)
-	}
-	for _, k := range r.ThreadSkew {
-		s.Add(map[string]string{
-			"kind":      "skew",
-			"name":      k.By + ".thread_max_over_mean",
-			"value":     report.Float(k.MaxOverMean),
-			"band_low":  report.Float(k.BandLow),
-			"band_high": report.Float(k.BandHigh),
-		})
-	}
 }

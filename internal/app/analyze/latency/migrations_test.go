@@ -38,7 +38,6 @@ func TestMigrationsAreInEachChartAndFormat(t *testing.T) {
 	}
 	for format, want := range map[string]string{
 		output.Table: "Slots were migrated from second 2.5 to 6.5.",
-		output.CSV:   "migration,,,,,,,,2.5,4000,",
 		output.JSON:  `"migrations":[{"at_seconds":2.5,"millis":4000}]`,
 	} {
 		if got := written(t, r, format); !strings.Contains(got, want) {

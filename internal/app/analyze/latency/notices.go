@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// What limits the measurement itself. The field caveats repeats these.
+// What limits the measurement itself.
 var (
 	helloTimed    = notice.Define("ping_forbidden", notice.Note)
 	perhapsProxy  = notice.Define("ping_perhaps_proxy", notice.Warning)
@@ -19,8 +19,6 @@ var (
 	threadsMissed    = notice.Define("ping_threads_missed", notice.Warning, "max", "stalls", "causes")
 	threadsSkipped   = notice.Define("ping_threads_skipped", notice.Note, "max", "stalls", "causes")
 	threadsUnchecked = notice.Define("ping_threads_unchecked", notice.Note)
-
-	caveats = []notice.Kind{helloTimed, perhapsProxy, nodesUnlisted, pingsLate, threadsMissed, threadsSkipped, threadsUnchecked}
 )
 
 var (
@@ -64,5 +62,4 @@ func (r *Report) finish() {
 		r.Notices.Addf(failuresWait, "A failed PING counts as waiting until its outage ended.")
 	}
 	r.Notices = notice.Merge(r.Notices)
-	r.Caveats = append([]string{}, r.Notices.Of(caveats...).Texts()...)
 }

@@ -90,7 +90,6 @@ func TestGolden(t *testing.T) {
 	testkit.Golden(t, "testdata/quiet.txt", written(t, quietReport(), output.Table))
 	testkit.Golden(t, "testdata/troubled.txt", written(t, troubledReport(), output.Table))
 	testkit.Golden(t, "testdata/troubled.csv", written(t, troubledReport(), output.CSV))
-	testkit.Golden(t, "testdata/troubled-summary.csv", written(t, troubledReport(), output.CSVSummary))
 	testkit.Golden(t, "testdata/troubled.json", written(t, troubledReport(), output.JSON))
 }
 

@@ -167,7 +167,8 @@ func (r *Report) nodeTable() *human.Table {
 		if slices.ContainsFunc(worst, func(w Node) bool { return w.Addr == n.Addr }) {
 			put = t.Put
 		}
-		last := human.OptionalValue("max_us", n.MaxUS, human.Micros).With("causes", r.causesOn(n.Addr))
+		last := human.OptionalValue("max_us", n.MaxUS, human.Micros).With("causes", r.causesOn(n.Addr)).
+			With("connections", n.Connections)
 		last.Fields = slices.Concat(last.Fields, outcome.Fields, gates.Fields)
 		put(
 			human.Shown(n.name()).With("node", n.Addr).With("replica", n.Replica).With("duration_s", r.Seconds),
@@ -176,7 +177,7 @@ func (r *Report) nodeTable() *human.Table {
 			human.OptionalValue("min_us", n.MinUS, human.Micros),
 			human.OptionalValue("p50_us", n.P50US, human.Micros),
 			human.OptionalValue("p99_us", n.P99US, human.Micros),
-			last.WithAdded("connections", n.Connections),
+			last,
 		)
 	}
 	return t

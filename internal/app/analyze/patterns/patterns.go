@@ -215,27 +215,6 @@ func (n *Node) IsPrefix() bool { return n.role == prefixtree.Prefix }
 // has no name of its own.
 func (n *Node) IsOthers() bool { return n.role == prefixtree.Rest }
 
-// AddRows adds a row for each kind and group in a tree. The error of an estimate
-// is a share of its figures.
-func AddRows(s *report.Sheet, tree []*Node) {
-	for _, n := range tree {
-		cells := map[string]string{
-			"kind":         "prefix",
-			"name":         n.Name,
-			"keys":         report.Uint(n.Keys),
-			"bytes":        report.Uint(n.Bytes),
-			"ops":          report.Uint(n.Ops),
-			"value":        report.Float(n.Share),
-			"never_expire": report.Uint(n.Forever),
-		}
-		if e := n.RelativeError(); e > 0 {
-			cells["error"] = report.Float(e)
-		}
-		s.Add(cells)
-		AddRows(s, n.Kinds)
-	}
-}
-
 // Leaves returns the nodes of a tree that have none below them, and so add up to the whole.
 // parent is the name of the node above the tree, if there is one.
 func Leaves(tree []*Node, parent string) (leaves []report.Pattern) {

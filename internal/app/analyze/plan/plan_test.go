@@ -3,10 +3,9 @@ package plan_test
 import (
 	"bytes"
 	"context"
-	"encoding/csv"
 	"math"
+	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -77,7 +76,7 @@ func checkedPlan(t *testing.T, c *cluster) *plan.Report {
 	expect("bytes moved", r.Plan.Moved, moved)
 	expect("their share", r.Plan.MovedShare, moved/lists.Sum(c.loads(start, plan.Bytes)))
 	expect("slots moved", float64(r.Plan.SlotsMoved), float64(len(moves)))
-	expect("bytes in the CSV's moves", sumOf(t, r, "move", "bytes"), moved)
+	expect("bytes in the CSV's moves", sumOf(r, "moves", "moved_bytes"), moved)
 	for _, m := range []plan.Measure{plan.Keys, plan.Bytes, plan.Ops} {
 		expect("imbalance by "+m.String(), r.Plan.Imbalance[m.String()], c.imbalance(after, m))
 	}
@@ -88,7 +87,7 @@ func checkedPlan(t *testing.T, c *cluster) *plan.Report {
 	}
 	if speed := c.options.Speed.PerSecond; speed > 0 {
 		expect("seconds", r.Seconds, moved/speed)
-		expect("bytes in the schedule", sumOf(t, r, "span", "moved"), moved)
+		expect("bytes in the schedule", sumOf(r, "schedule", "moved_bytes"), moved)
 	}
 	if (r.ToleranceError(&c.options) == nil) != r.Within {
 		t.Errorf("within: %v, but the error is %v", r.Within, r.ToleranceError(&c.options))
@@ -150,16 +149,11 @@ func carryOut(t *testing.T, c *cluster, r *plan.Report) (owners []int, moves []r
 	return owners, moves
 }
 
-// sumOf adds up a column in the CSV's rows of one kind.
-func sumOf(t *testing.T, r report.Report, kind, column string) (sum float64) {
-	var text bytes.Buffer
-	if err := report.Output(r).Write(&text, output.CSV, human.Style{}); err != nil {
-		t.Fatal(err)
-	}
-	rows := must(csv.NewReader(&text).ReadAll())
-	for _, row := range rows[1:] {
-		if row[0] == kind {
-			sum += must(strconv.ParseFloat(row[slices.Index(rows[0], column)], 64))
+// sumOf adds up a column of a table. An empty cell counts as 0.
+func sumOf(r report.Report, table, column string) (sum float64) {
+	for _, row := range output.Rows(report.Output(r), table) {
+		if value := reflect.Indirect(reflect.ValueOf(human.FieldNamed(row, column).Value)); value.IsValid() {
+			sum += value.Float()
 		}
 	}
 	return sum
@@ -186,7 +180,7 @@ func TestWhatIf(t *testing.T) {
 	}
 	s := c.summary(t)
 	r := must(plan.WhatIf(t.Context(), &c.options, s, 2, 4))
-	if len(r.Rows) != 3 || len(r.Sheet()) != 4 {
+	if len(r.Rows) != 3 || len(output.Rows(report.Output(r), human.Summary)) != 3 {
 		t.Fatalf("got %+v, want a row for each of 2 to 4 nodes", r.Rows)
 	}
 	for i, row := range r.Rows {

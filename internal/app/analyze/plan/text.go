@@ -286,7 +286,7 @@ func FormatTime(t time.Time) string { return t.Format("Mon 2006-01-02 15:04:05 M
 // comparison compares the plan with balancing by count, and with the lower bound.
 func (r *Report) comparison() human.Section {
 	t := human.NewTable("", "before", "this plan", "by count").Named("plans")
-	names := []string{"before", "this plan", "valkey-cli"} // released in CSV
+	names := []string{"before", "this plan", "by count"}
 	for i, o := range []*Outcome{&r.Before, &r.Plan, &r.Counted} {
 		t.PutHidden(report.Data("name", names[i]).With("skew_ratio", ratioData(o.Worst())).With("ranges", o.Ranges).
 			With("moved_slots", o.SlotsMoved).With("moved_share", o.MovedShare), report.InUnit("moved", o.Moved, r.CostUnit))
@@ -373,7 +373,7 @@ func (r *Report) nodesSection() human.Section {
 func (r *Report) nodeData(n *planNode) []human.Cell {
 	return []human.Cell{
 		report.Data("node", n.name()).With("id", n.ID).With("weight", n.Weight),
-		report.Data("slots_before", n.SlotsBefore).With("slots_after", n.SlotsAfter).WithAdded("slots_guessed", r.SlotsGuessed),
+		report.Data("slots_before", n.SlotsBefore).With("slots_after", n.SlotsAfter).With("slots_guessed", r.SlotsGuessed),
 		report.Data("keys_before", n.KeysBefore).With("keys_after", n.KeysAfter),
 		report.If(r.HasBytes, report.Data("memory_before_bytes", n.BytesBefore).With("memory_after_bytes", n.BytesAfter)),
 		r.WithOps(r.WithOps(human.Cell{}, "_before", n.OpsBefore), "_after", n.OpsAfter),
@@ -448,64 +448,4 @@ func (r *Report) scheduleSection() human.Section {
 			FormatTime(r.Schedule[len(r.Schedule)-1].End)))
 	}
 	return s
-}
-
-// Sheet returns the whole plan. The column "kind" gives the meaning of a row:
-// total (now, plan, by_count), node, move or span.
-func (r *Report) Sheet() [][]string {
-	s := report.NewSheet("kind", "name", "first_slot", "last_slot", "from", "to", "slots", "keys", "bytes", "ops", "moved",
-		"bound", "max_over_target", "begin", "end", "addr", "id")
-	for _, total := range []struct {
-		name string
-		o    *Outcome
-	}{{"now", &r.Before}, {"plan", &r.Plan}, {"by_count", &r.Counted}} {
-		cells := map[string]string{
-			"kind":            "total",
-			"name":            total.name,
-			"slots":           strconv.Itoa(total.o.SlotsMoved),
-			"moved":           report.Float(total.o.Moved),
-			"max_over_target": report.Float(total.o.Worst()),
-		}
-		if total.name == "plan" {
-			cells["bound"] = report.Float(r.Bound)
-		}
-		s.Add(cells)
-	}
-	for _, n := range r.Nodes {
-		s.Add(map[string]string{
-			"kind":            "node",
-			"name":            strconv.Itoa(n.Node),
-			"slots":           strconv.Itoa(n.SlotsAfter),
-			"keys":            report.Float(n.KeysAfter),
-			"bytes":           report.Float(n.BytesAfter),
-			"ops":             report.Float(n.OpsAfter),
-			"max_over_target": report.Float(n.OverAfter),
-			"addr":            n.Addr,
-			"id":              n.ID,
-		})
-	}
-	for _, m := range r.Moves {
-		s.Add(map[string]string{
-			"kind":       "move",
-			"first_slot": strconv.Itoa(m.Start),
-			"last_slot":  strconv.Itoa(m.End),
-			"from":       strconv.Itoa(m.From),
-			"to":         strconv.Itoa(m.To),
-			"slots":      strconv.Itoa(m.End - m.Start + 1),
-			"keys":       report.Float(m.Keys),
-			"bytes":      report.Float(m.Bytes),
-			"ops":        report.Float(m.Ops),
-		})
-	}
-	for _, w := range r.Schedule {
-		s.Add(map[string]string{
-			"kind":       "span",
-			"first_slot": strconv.Itoa(w.FirstSlot),
-			"slots":      strconv.Itoa(w.Slots),
-			"moved":      report.Float(w.Moved),
-			"begin":      w.Begin.Format(time.RFC3339),
-			"end":        w.End.Format(time.RFC3339),
-		})
-	}
-	return s.Rows()
 }

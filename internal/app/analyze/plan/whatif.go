@@ -175,20 +175,3 @@ func (r *WhatIfReport) Document() *human.Document {
 	lead = append(lead, lists.Map(r.Limits, whatIfLimit.describe)...)
 	return &human.Document{Title: "What if", Sections: []human.Section{{Lead: lead, Table: t, Notes: notes}}}
 }
-
-// Sheet returns a row for each size.
-func (r *WhatIfReport) Sheet() [][]string {
-	rows := [][]string{{
-		"nodes", "max_over_target", "floor", "moved", "moved_share", "bound", "gap", "slots_moved", "fullest_node",
-		"max_over_target_by_count", "moved_by_count", "within_tolerance",
-	}}
-	for _, row := range r.Rows {
-		rows = append(rows, []string{
-			strconv.Itoa(row.Nodes), report.Float(row.Over), report.Float(row.Floor), report.Float(row.Moved),
-			report.Float(row.MovedShare), report.Float(row.Bound), report.Float(row.Gap),
-			strconv.Itoa(row.Slots), report.Float(row.Fullest), report.Float(row.CountOver), report.Float(row.CountMoved),
-			strconv.FormatBool(row.Within),
-		})
-	}
-	return rows
-}

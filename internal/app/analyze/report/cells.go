@@ -29,7 +29,7 @@ func If(known bool, c human.Cell) (cell human.Cell) {
 }
 
 // Summary returns the values behind an answer that people get as sentences. Each cell
-// is a row of csv-summary.
+// is a row of the summary.
 func Summary(rows ...human.Cell) human.Section {
 	t := human.Facts().Named(human.Summary)
 	for _, row := range rows {

@@ -19,8 +19,6 @@ type Header struct {
 	// Inventory says in words which files of a backup were read, and which were left out, and which servers
 	// were read for the URL of a replica.
 	Inventory []string `json:"inventory,omitempty"`
-	// InputDoubts is an older field, which Output fills from Notices.
-	InputDoubts []keyset.StoredNotice `json:"input_doubts,omitempty"`
 
 	// When and by which version the report was made. JSON and CSV have neither, so that
 	// the same files give the same bytes.
@@ -103,39 +101,15 @@ func (h *Header) addTo(doc *human.Document) {
 		if t.Name == human.Summary {
 			shared = source
 		}
-		shared = shared.WithAdded("filter", filter)
-		t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field { return slices.Concat(shared.Fields, row) })
+		t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field {
+			return slices.Concat(shared.Fields, row, Data("filter", filter).Fields)
+		})
 	}
 }
 
-// inputDoubtCodes are the codes that input_doubts had when notices superseded it. Scripts
-// act on the presence of that field, so it gets no others.
-var inputDoubtCodes = []notice.Code{
-	"duplicate", "overlap", "missing_keys", "missing_requests", "common_time", "different_times", "plan_file",
-	"model_disagrees", "model_inexact", "commands_left_out", "fields_not_modelled", "writes_refused", "unknown_sizes",
-}
-
-func inputDoubts(all notice.List) notice.List {
-	return all.Where(func(n notice.Notice) bool { return slices.Contains(inputDoubtCodes, n.Code) })
-}
-
-// Doubts returns the field doubts of a plan or workload whose inputs have some notices.
+// Doubts returns the warnings that inputs overlap or are incomplete. What is made from such inputs, be it a
+// plan, a workload or a growth, passes them on.
 func Doubts(all notice.List) []string {
-	return lists.Map(inputDoubts(all).Serious().Texts(), human.Clean)
-}
-
-// sheetOf returns the Sheet of a report with the columns input_doubts and filter. They precede
-// the columns that it has gained since.
-func sheetOf(r Report) [][]string {
-	h, rows := r.Head(), r.Sheet()
-	added := 0
-	if extended, ok := r.(Extended); ok {
-		added = extended.AddedColumns()
-	}
-	shared := []string{"input_doubts", "filter"}
-	for i, row := range rows {
-		rows[i] = slices.Insert(slices.Clip(row), len(row)-added, shared...)
-		shared = []string{strings.Join(inputDoubts(h.Notices).Codes(), " "), h.Source.Filter}
-	}
-	return rows
+	doubts := all.Of(keyset.Overlap, keyset.MissingKeys, keyset.MissingRequests, keyset.DifferentTimes)
+	return lists.Map(doubts.Serious().Texts(), human.Clean)
 }

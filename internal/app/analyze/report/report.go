@@ -10,15 +10,14 @@
 //  1. Add the value to the struct of the command's rows, which is also its JSON. If summary files
 //     must carry it, see the package's part.go and internal/keys/partfile/FIELDS.md.
 //  2. In Document, add it to the table for people, whose Numbers, Texts and Names count columns,
-//     and with human.Cell.WithAdded to the row of csv-summary.
-//  3. Append it to the header and the rows of Sheet, and implement [Extended].
-//  4. Name it in docs/reference/reports.md, assert its value in a test, and update the golden files
+//     and with human.Cell.With to its CSV, beside the columns of its topic.
+//  3. Name it in docs/reference/reports.md, assert its value in a test, and update the golden files
 //     (go test ./cmd/analyze -short -rewrite) and the manual's samples (scripts/docs-commands -update).
 //
 // # Adding a report
 //
 //  1. A package next to this one has a struct that embeds [Header] for its notices. Its Document
-//     returns the answer, tables and charts; its named tables become csv-NAME. Sheet gives csv.
+//     returns the answer, tables and charts; its named tables become csv-NAME, and its summary csv.
 //  2. A file in cmd/analyze imitates templates.go: it calls add and validate of its outputFlags,
 //     reads the inputs, and ends with p.print.
 //  3. newRoot adds the command. A test then asks for a line in reportCases, and for the columns in
@@ -32,7 +31,6 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
-	"slotbench/internal/keys/keyset"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"
@@ -44,21 +42,12 @@ type Report interface {
 	Head() *Header
 	// Document returns the report in a readable form, with the answer first.
 	Document() *human.Document
-	// Sheet returns the report as rows of CSV, beginning with the header.
-	Sheet() [][]string
-}
-
-// Extended is a Report whose Sheet has gained columns after its release.
-type Extended interface {
-	// AddedColumns returns how many of the last columns these are.
-	AddedColumns() int
 }
 
 // Output returns a report in all its formats. It completes the report's Header.
 func Output(r Report) output.Report {
 	h := r.Head()
 	h.Notices = notice.Merge(h.Notices)
-	h.InputDoubts = lists.Map(inputDoubts(h.Notices), keyset.Store)
 	document := sync.OnceValue(func() *human.Document { // it may have a row for each slot, so all formats share it
 		doc := r.Document()
 		h.addTo(doc)
@@ -75,7 +64,6 @@ func Output(r Report) output.Report {
 			return &doc
 		},
 		Exports: []output.Export{
-			{Format: output.CSV, Write: func(w io.Writer) error { return output.WriteCSV(w, sheetOf(r)) }},
 			{Format: output.JSON, Write: func(w io.Writer) error { return NewJSONEncoder(w).Encode(r) }},
 		},
 	}

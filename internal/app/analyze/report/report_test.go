@@ -14,8 +14,6 @@ type counting struct {
 	built int
 }
 
-func (c *counting) Sheet() [][]string { return nil }
-
 func (c *counting) Document() *human.Document {
 	c.built++
 	return &human.Document{Title: "The title", Sections: []human.Section{{Lead: human.Say("The answer.")}}}

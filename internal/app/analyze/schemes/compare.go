@@ -3,7 +3,6 @@ package schemes
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"time"
 
 	"slotbench/internal/app/analyze/report"
@@ -141,20 +140,4 @@ func (r *Report) Document() *human.Document {
 			human.Counted(r.Keys, "key"), human.Counted(r.Nodes, "node"), human.Ratio(r.BandLow), human.Ratio(r.BandHigh)),
 		fmt.Sprintf("From %d to %d nodes, at least %s of the keys must move.", r.Nodes, r.To, human.Percent(r.Least)))
 	return &human.Document{Title: "Ways of spreading keys", Sections: []human.Section{{Lead: lead, Table: t}}}
-}
-
-// Sheet returns a row for each scheme.
-func (r *Report) Sheet() [][]string {
-	rows := [][]string{{
-		"scheme", "nodes", "to_nodes", "keys", "node_max_over_mean", "cv", "moved_share", "least_moved_share", "lookup_ns",
-		"memory_bytes",
-	}}
-	for _, row := range r.Schemes {
-		rows = append(rows, []string{
-			row.Name, strconv.Itoa(r.Nodes), strconv.Itoa(r.To), strconv.Itoa(r.Keys), report.Float(row.MaxOverMean),
-			report.Float(row.CV), report.Float(row.Moved), report.Float(r.Least),
-			report.Float(row.LookupNanos), strconv.Itoa(row.Bytes),
-		})
-	}
-	return rows
 }

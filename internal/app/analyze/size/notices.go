@@ -29,15 +29,13 @@ var (
 	GrowthInDoubt = notice.Define("growth_in_doubt", notice.Warning)
 )
 
-// addNotices adds all notices, and fills the older field Doubts. findings are those of accountForUsage.
+// addNotices adds all notices. findings are those of accountForUsage.
 func (r *Report) addNotices(s *keyset.Summary, findings notice.List) {
 	r.Notices = slices.Concat(productNotices(s), r.excessNotices(), findings, r.Assumed.Growth.Notices, r.inputNotices(s), r.layoutNotices(), report.NoticesOf(s))
 	if s.HasModelledMemory() {
 		r.Notices.Addf(nodesModelled, "A node's memory comes from a model of its keys and tables. It is mostly within 8 %% of used_memory in a cluster, "+
 			"but up to 15 %% too high for small strings, and 25 %% for a standalone server.")
 	}
-	r.Doubts = slices.Concat(r.Notices, s.Notices()).
-		Of(OutsideKeys, overheadRaised, GrowthInDoubt, filtered, otherDatabases, sizesAsGiven, keyset.Unsized, report.SizesSampled, fewRequests).Texts()
 }
 
 // productNotices returns a notice if the keys come from a product that the model does not describe.

@@ -113,8 +113,8 @@ type Report struct {
 	Bottlenecks []Giant     `json:"limiting_slots,omitempty"`
 	Sizes       []Size      `json:"sizes"`
 	Assumed     Assumptions `json:"assumptions"`
-	Doubts      []string    `json:"doubts,omitempty"`   // the texts of some Notices
-	Commands    []string    `json:"commands,omitempty"` // those that test the answer
+
+	Commands []string `json:"commands,omitempty"` // those that test the answer
 
 	// NeededBytes is the least memory of a node for Assumed.Nodes. MemoryFound is set
 	// if that is the answer, since no memory was given.

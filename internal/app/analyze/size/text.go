@@ -149,7 +149,7 @@ func (r *Report) sizesSection() human.Section {
 		}
 		t.Add(strconv.Itoa(s.Nodes), human.Bytes(s.UsedBytes), human.Percent(s.UsedBytes/r.Assumed.Node.MemoryBytes),
 			rate, rateShare, room, verdict)
-		t.PutHidden(r.sizeData(&s).With("fits", s.Fits))
+		t.PutHidden(r.sizeData(&s).With("servers", s.Nodes*(1+r.Assumed.Replicas)).With("fits", s.Fits))
 	}
 	return human.Section{Title: "Smaller and larger clusters", Table: t.WithoutEmpty()}
 }
@@ -198,24 +198,4 @@ func (r *Report) assumptionsSection() human.Section {
 	t.Add("--min-nodes", strconv.Itoa(a.MinNodes), "nodes are primaries")
 	t.Add("--replicas", strconv.Itoa(a.Replicas), "of each primary; a replica needs as much memory")
 	return human.Section{Title: "Assumed", Table: t}
-}
-
-// Sheet returns a row for each size.
-func (r *Report) Sheet() [][]string {
-	rows := [][]string{{
-		"nodes", "chosen", "fits", "fits_with_even_ranges", "fullest_node_bytes", "node_limit_bytes", "busiest_node_per_sec", "room_to_grow",
-		"node_memory_bytes", "servers_with_replicas",
-	}}
-	for _, s := range r.Sizes {
-		rate := ""
-		if r.Assumed.Traffic != nil {
-			rate = report.Float(s.PerSec)
-		}
-		rows = append(rows, []string{
-			strconv.Itoa(s.Nodes), strconv.FormatBool(s.Nodes == r.chosen()), strconv.FormatBool(s.Fits), strconv.FormatBool(s.FitsUnplanned),
-			report.Uint(uint64(s.UsedBytes)), report.Uint(uint64(r.LimitBytes)), rate, report.Float(s.RoomToGrow),
-			report.Uint(uint64(r.Assumed.Node.MemoryBytes)), strconv.Itoa(s.Nodes * (1 + r.Assumed.Replicas)),
-		})
-	}
-	return rows
 }

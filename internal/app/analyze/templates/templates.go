@@ -224,35 +224,6 @@ func formatTagCount(t *Row) string {
 	return human.Count(t.Tags)
 }
 
-// Sheet returns a row for each template.
-func (r *Report) Sheet() [][]string {
-	rows := [][]string{{
-		"template", "keys", "keys_share", "bytes", "bytes_share", "ops", "ops_share", "key_bytes_mean", "key_bytes_min",
-		"key_bytes_max", "tagged_keys", "distinct_tags", "reachable_slots", "main_type", "with_ttl", "example", "bytes_error",
-	}}
-	for _, name := range lifetimeNames {
-		rows[0] = append(rows[0], "keys_"+name, "bytes_"+name)
-	}
-	for _, t := range r.Templates {
-		row := []string{
-			t.Template, report.Uint(t.Keys), report.Float(t.KeysShare), report.Uint(t.Bytes),
-			report.Float(t.BytesShare), report.Uint(t.Ops), report.Float(t.OpsShare),
-			report.Float(t.KeyBytesMean), strconv.Itoa(t.KeyBytesMin), strconv.Itoa(t.KeyBytesMax), report.Uint(t.Tagged),
-			report.Uint(t.Tags), report.Uint(t.Reachable),
-			t.Type, report.Float(t.TTLShare), t.Example, report.Float(t.BytesError),
-		}
-		for class := range lifetimeNames {
-			if t.Lifetimes == nil {
-				row = append(row, "", "")
-			} else {
-				row = append(row, report.Uint(t.Lifetimes[class].Keys), report.Uint(t.Lifetimes[class].Bytes))
-			}
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
 // mainType returns the most frequent type of a template's keys.
 func mainType(s *template.Stats) string {
 	if !s.HasKinds {

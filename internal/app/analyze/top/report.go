@@ -187,9 +187,9 @@ func (k *Key) data() human.Cell {
 		expires = new(*ttl >= 0)
 		ttl = report.Known(*ttl, *expires)
 	}
-	return report.Data("key", k.Key).With("type", k.Type).With("memory_bytes", k.Bytes).With("requests", k.Ops).With("elements", k.Elements).
-		With("expires", expires).With("ttl_s", ttl).With("idle_s", k.Idle).With("database", k.DB).With("slot", k.Slot).With("node", k.Node).
-		WithAdded("group", k.Group)
+	return report.Data("key", k.Key).With("type", k.Type).With("memory_bytes", k.Bytes).With("requests", k.Ops).
+		With("elements", k.Elements).With("encoding", k.Encoding).With("expires", expires).With("ttl_s", ttl).
+		With("idle_s", k.Idle).With("database", k.DB).With("slot", k.Slot).With("node", k.Node).With("group", k.Group)
 }
 
 // lastFirst returns a list with its last element moved to the front.
@@ -286,30 +286,6 @@ func formatTTL(seconds float64) string {
 		return "expired"
 	}
 	return human.Seconds(seconds)
-}
-
-// AddedColumns implements report.Extended.
-func (r *Report) AddedColumns() int { return 1 }
-
-// Sheet returns a row for each ranked key. Its rank is that within its group.
-func (r *Report) Sheet() [][]string {
-	rows := [][]string{{
-		"rank", "database", "type", "key", "size_in_bytes", "encoding", "num_elements", "ops", "ttl", "slot", "node", "idle", "group",
-	}}
-	rank := 0
-	for i, k := range r.Top {
-		if i > 0 && k.groupNumber != r.Top[i-1].groupNumber {
-			rank = 0
-		}
-		rank++
-		count := func(n *uint64) string { return formatOptional(n, report.Uint) }
-		ttl := formatOptional(k.TTL, func(seconds float64) string { return strconv.FormatFloat(seconds, 'f', -1, 64) })
-		rows = append(rows, []string{
-			strconv.Itoa(rank), formatOptional(k.DB, strconv.Itoa), k.Type, k.Key, count(k.Bytes), k.Encoding,
-			count(k.Elements), count(k.Ops), ttl, strconv.Itoa(k.Slot), k.Node, count(k.Idle), k.Group,
-		})
-	}
-	return rows
 }
 
 // formatOptional formats a value, and returns "" for nil.
