@@ -9,12 +9,17 @@ import (
 	"slotbench/internal/testkit"
 )
 
-// TestVersion1StaysReadable reads testdata/version1.part, which was made from
-// testdata/shop.csv by the first release that could write parts. That fixture
-// must never change.
-func TestVersion1StaysReadable(t *testing.T) {
+// The fixtures were made from testdata/shop.csv by the first release that could write parts,
+// and by a build that wrote version 2. They must never change.
+func TestEveryVersionStaysReadable(t *testing.T) {
 	testkit.Long(t)
-	const part = "testdata/version1.part"
+	for _, part := range []string{"testdata/version1.part", "testdata/version2.part"} {
+		t.Run(part, func(t *testing.T) { expectTheShop(t, part) })
+	}
+}
+
+// expectTheShop checks that a part gives the reports that testdata/shop.csv gives.
+func expectTheShop(t *testing.T, part string) {
 	code, stdout, stderr := analyze(t, "", "keys", part, "--format", "json", "--slots", "1024", "--top", "4")
 	if code != exitOK {
 		t.Fatalf("exit %d: %s", code, stderr)

@@ -174,7 +174,7 @@ func TestUnusablePartsAreSkipped(t *testing.T) {
 		wants string
 	}{
 		{"cut off", []string{write("cut.part", string(packed[:len(packed)/2]))}, "cut off: copy the summary file again"},
-		{"newer version", []string{write("newer.part", strings.Replace(text, `"slotbench_part":2`, `"slotbench_part":3`, 1))}, "a summary file of version 3"},
+		{"newer version", []string{write("newer.part", strings.Replace(text, `"slotbench_part":3`, `"slotbench_part":4`, 1))}, "a summary file of version 4"},
 		{"changed", []string{write("changed.part", strings.Replace(text, `"lines":41`, `"lines":42`, 1))}, "changed after it was made"},
 		{"given twice", []string{parts[0]}, "given twice"},
 		{"a copy", []string{write("copy.part", string(packed)), parts[1]}, "copy.part holds the same keys"},

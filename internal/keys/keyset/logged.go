@@ -12,7 +12,7 @@ import (
 // count.
 const loggedCounters = 1 << 16
 
-// The sums for a name in a log. Parts of older releases have only the first.
+// The sums for a name in a log.
 const (
 	sumNamed     = iota // how often requests have named it
 	sumCeded            // of Key.Ceded

@@ -155,9 +155,5 @@ func (s *Summary) sizingNotices() (found notice.List) {
 		found.Addf(Uncorrected, "Large collections have the sizes that MEMORY USAGE gives them, which are up to 65 %% too high on this server. "+
 			"To correct them, analyze needs OBJECT ENCODING, CLIENT NO-TOUCH, HLEN, SCARD and ZCARD, or --replication.")
 	}
-	if s.Uncorrected {
-		found.Addf(Uncorrected, "A summary file of release 0.15.0 or earlier has collections with the sizes that MEMORY USAGE gives them, "+
-			"which are far off on its server. Make it again.")
-	}
-	return found
+	return append(found, s.uncorrectedNotices()...)
 }

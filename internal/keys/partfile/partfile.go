@@ -20,14 +20,14 @@ import (
 )
 
 // Version is the newest format version, and the one that Write produces. Read
-// accepts every version from 1 up to Version, and package partupgrade converts the older ones.
-const Version = 2
+// accepts every version from 1 up to Version, and package partupgrade converts them.
+const Version = 3
 
 // MaxBytes is the largest size of an uncompressed part. The parts that analyze
 // writes are at most a quarter as large.
 const MaxBytes = 32 << 20
 
-// File is a part. Sums, Templates and Top are sections in JSON.
+// File is a part. Sums, Templates, Top and Kinds are sections in JSON.
 type File struct {
 	Version int    `json:"slotbench_part"` // must be the first field, because IsPart searches for it
 	MadeBy  string `json:"made_by"`        // version of slotbench
@@ -45,6 +45,7 @@ type File struct {
 	Sums         json.RawMessage `json:"sums"`
 	Templates    json.RawMessage `json:"templates,omitempty"`
 	Top          json.RawMessage `json:"top,omitempty"`
+	Kinds        json.RawMessage `json:"kinds,omitempty"`
 }
 
 // Recipe describes how sums were computed. Only sums with the same Recipe can
@@ -78,7 +79,8 @@ func Encode(section any) (json.RawMessage, error) {
 // digest returns a hash of the part's content, without Version and MadeBy.
 func (f *File) digest() (string, error) {
 	head := *f
-	head.Version, head.MadeBy, head.Digest, head.Sums, head.Templates, head.Top = 0, "", "", nil, nil, nil
+	head.Version, head.MadeBy, head.Digest = 0, "", ""
+	head.Sums, head.Templates, head.Top, head.Kinds = nil, nil, nil, nil
 	text, err := Encode(head)
 	if err != nil {
 		return "", err
@@ -88,6 +90,7 @@ func (f *File) digest() (string, error) {
 		fmt.Fprintf(hash, "%d ", len(piece))
 		hash.Write(piece)
 	}
+	hash.Write(f.Kinds) // the last piece needs no length
 	return hex.EncodeToString(hash.Sum(nil)[:16]), nil
 }
 

@@ -79,9 +79,9 @@ func TestRefused(t *testing.T) {
 	for _, test := range []struct{ text, want string }{
 		{text[:len(text)/2], "cut off"},
 		{strings.Replace(text, "[1,2]", "[1,3]", 1), "was changed"},
-		{strings.Replace(text, `part":2`, `part":7`, 1), "version 7"},
-		{strings.Replace(text, `part":2`, `part":-1`, 1), "no version"},
-		{strings.Replace(text, `part":2`, `part":"1"`, 1), "no version"},
+		{strings.Replace(text, `part":3`, `part":7`, 1), "version 7"},
+		{strings.Replace(text, `part":3`, `part":-1`, 1), "no version"},
+		{strings.Replace(text, `part":3`, `part":"1"`, 1), "no version"},
 		{prefix + `1,"sums":` + strings.Repeat(" ", MaxBytes) + `{}}`, "longer than"},
 	} {
 		if _, err := Read(strings.NewReader(test.text)); err == nil || !strings.Contains(err.Error(), test.want) {

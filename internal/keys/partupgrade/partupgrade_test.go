@@ -155,3 +155,13 @@ func TestStreamsThatAFileDoesNotDescribeAreInDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestFlagsOfOlderPartsThatPickSlots(t *testing.T) {
+	for flags, want := range map[string]bool{
+		"": false, "--match 'a --node*'": false, "--match --slot": false, "--type hash --slot 1-9": true, "--node 0 --db 1": true,
+	} {
+		if namesSlots(flags) != want {
+			t.Errorf("%q: want %t", flags, want)
+		}
+	}
+}

@@ -12,8 +12,7 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// AddTemplates adds the keys of templates. Parts of earlier releases have no
-// Section, but only these.
+// AddTemplates adds the keys of templates, which do not tell their databases.
 func (c *Collector) AddTemplates(templates []*template.Template) {
 	c.forgetDatabases()
 	for _, t := range templates {

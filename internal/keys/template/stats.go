@@ -39,7 +39,7 @@ type Stats struct {
 	// depend on the order of the keys.
 	Example string
 	// Estimated counts the keys that were read from running servers without
-	// their size being measured. Only older part files have any.
+	// their size being measured. Only a part can have any; see older.go.
 	Estimated uint64
 	// Marks holds the numbers of the keys that were given to Miner.Mark.
 	Marks []int
@@ -57,15 +57,10 @@ type Stats struct {
 // It is estimated from the measured keys. It is 0 if all keys were measured, and
 // -1 if too few were measured for an estimate.
 func (s *Stats) BytesError() float64 {
-	n, all := s.measured, s.measured+float64(s.Estimated)
-	if s.Estimated == 0 {
-		return dist.Normal95 * math.Sqrt(s.variance)
+	if s.Estimated > 0 {
+		return s.errorOfEstimated()
 	}
-	if n < 2 {
-		return -1
-	}
-	spread := max(0, s.measuredSquares-s.measuredBytes*s.measuredBytes/n) / (n - 1)
-	return dist.Normal95 * math.Sqrt(all*float64(s.Estimated)/n*spread+s.variance)
+	return dist.Normal95 * math.Sqrt(s.variance)
 }
 
 // LargestBytes returns the size of the largest key.
@@ -170,7 +165,7 @@ func (s *Stats) Merge(o *Stats) {
 	if !o.seen {
 		return
 	}
-	if len(s.Classes)+len(o.Classes) > 0 { // one of the two may come from an older part
+	if len(s.Classes)+len(o.Classes) > 0 { // one of the two may come from a part without them
 		s.Classes = s.ValueClasses()
 		s.Classes.merge(o.ValueClasses())
 	}

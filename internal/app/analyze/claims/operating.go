@@ -13,7 +13,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
-	"slotbench/results"
 	"slotbench/results/tables"
 )
 
@@ -31,18 +30,8 @@ func ReadOperateRun(folder string) (*OperateRun, error) {
 	if err := json.Unmarshal(text, run); err != nil {
 		return nil, fmt.Errorf("--run %s: operate.json: %w", folder, err)
 	}
-	for i := range run.Tasks {
-		if t := &run.Tasks[i]; t.Task == tables.LoseNode && t.IncludesWait() { // an earlier release: only the record knows
-			t.TakenOver = hasSuccessor(filepath.Join(folder, t.Target+"-"+t.Control, "lose"))
-		}
-	}
+	run.supplyTakeovers(folder)
 	return run, nil
-}
-
-// hasSuccessor reports whether the record in a folder shows that a replica took over.
-func hasSuccessor(folder string) bool {
-	record, err := results.ReadRun(folder)
-	return err == nil && slices.ContainsFunc(record.Events, func(e results.Event) bool { return e.Successor != "" })
 }
 
 // operatingRows holds claims that only a measurement can settle.

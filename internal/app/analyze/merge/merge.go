@@ -72,7 +72,7 @@ func (c *Collection) Part(s *keyset.Summary) (*partfile.File, error) {
 	if f.Templates, err = c.miners.Joined().Section(); err != nil {
 		return nil, err
 	}
-	if err = c.kinds.AddToPart(f); err != nil {
+	if f.Kinds, err = c.kinds.Section(); err != nil {
 		return nil, err
 	}
 	f.Top, err = top.Section(c.rankers)

@@ -6,7 +6,6 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/keys/partfile"
 	"slotbench/internal/keys/prefixtree"
-	"slotbench/internal/keys/template"
 	"slotbench/internal/redis/resp"
 )
 
@@ -37,43 +36,17 @@ func (k *Counter) Collector() *prefixtree.Collector { return k.open() }
 // Survey returns the visitor for one reading goroutine.
 func (k *Counter) Survey() func(*keyset.Key) { return k.open().NewCounter().Add }
 
-// sectionField names the kinds within the templates of a part. There, earlier
-// releases ignore them, and can still read the part.
-const sectionField = "kinds"
-
-// VisitPart adds the kinds of keys in a part file. If an earlier release wrote
-// it, they are derived from its templates.
+// VisitPart adds the kinds of keys in a part file.
 func (k *Counter) VisitPart(f *partfile.File) error {
-	if f.Templates == nil { // a part of slot statistics, or without names
-		return nil
-	}
-	var fields map[string]json.RawMessage
-	if err := partfile.Decode(f.Templates, &fields); err != nil {
-		return err
-	}
-	if fields[sectionField] == nil {
-		miner, err := template.FromSection(f.Templates)
-		if err == nil {
-			k.open().AddTemplates(miner.Templates())
-		}
-		return err
+	if f.Kinds == nil {
+		return k.deriveKinds(f)
 	}
 	var section prefixtree.Section
-	if err := partfile.Decode(fields[sectionField], &section); err != nil {
+	if err := partfile.Decode(f.Kinds, &section); err != nil {
 		return err
 	}
 	return k.open().AddSection(&section)
 }
 
-// AddToPart adds the kinds to a part file that has its templates.
-func (k *Counter) AddToPart(f *partfile.File) (err error) {
-	var fields map[string]json.RawMessage
-	if err = partfile.Decode(f.Templates, &fields); err != nil {
-		return err
-	}
-	if fields[sectionField], err = partfile.Encode(k.open().Section()); err != nil {
-		return err
-	}
-	f.Templates, err = partfile.Encode(fields)
-	return err
-}
+// Section returns the section of a part file that holds the kinds.
+func (k *Counter) Section() (json.RawMessage, error) { return partfile.Encode(k.open().Section()) }

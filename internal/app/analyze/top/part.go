@@ -25,7 +25,7 @@ type topSection struct {
 	Estimated uint64                           `json:"estimated_keys,omitempty"` // keys of running servers about which something was guessed
 	AllSized  bool                             `json:"all_sized,omitempty"`      // their sizes and uses were read all the same
 	By        map[string]partfile.List[topRow] `json:"by"`
-	// ByType has the heaviest key of each type, by each measure of size. Parts of earlier releases lack it.
+	// ByType has the heaviest key of each type, by each measure of size. It is nil if that is unknown.
 	ByType       map[string]partfile.List[topRow] `json:"by_type,omitzero"`
 	GuessedTypes uint64                           `json:"guessed_types,omitempty"`
 }

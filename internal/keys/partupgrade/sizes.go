@@ -1,11 +1,3 @@
-// Package partupgrade converts a summary file of version 1 to the current version, so that no other
-// code knows of the old one. It opens no files.
-//
-// Version 1 has the sizes of keys without their entries in the server's tables. A file has no keys
-// to size again, but it tells how many keys each sum has, and mostly how many of them expire or hold
-// a shared integer. The errors of MEMORY USAGE before Redis 8.6 follow from its classes of values.
-// So the total and the key patterns become what a new reading would give. Slots and hash tags
-// get the mean entries of the file.
 package partupgrade
 
 import (
@@ -19,11 +11,8 @@ import (
 	"slotbench/internal/redis/rdb"
 )
 
-// ToCurrent converts a file in place. Its digest stays, since that identifies the keys that it holds.
-func ToCurrent(f *partfile.File) error {
-	if f.Version > 1 {
-		return nil
-	}
+// toVersion2 gives a file of version 1 the sizes of a new reading.
+func toVersion2(f *partfile.File) error {
 	var old file
 	sections := []struct {
 		text  *[]byte
@@ -66,7 +55,6 @@ func ToCurrent(f *partfile.File) error {
 		}
 		*s.text = text
 	}
-	f.Version = partfile.Version
 	return nil
 }
 
