@@ -169,7 +169,7 @@ func TestExportsOfAPartStayAPart(t *testing.T) {
 	expect(t, []string{"keys", rows(dumps...)}, "Slot skew: 1.33")
 	expect(t, []string{"keys", rows(append(dumps, "--topology", topology)...)}, "Slot skew: 1.33")
 	for _, format := range []string{"csv-table", "csv-skew", "csv-nodes"} {
-		expect(t, []string{"keys", dumps[0], dumps[1], "--topology", topology, "--format", format}, ",covered_slots\n", ",0-8191\n")
+		expect(t, []string{"keys", dumps[0], dumps[1], "--topology", topology, "--format", format}, ",covered_slots,", ",0-8191,")
 	}
 	if n := strings.Count(csvRows(t, "slots", "", dumps[1]), "\n"); n < 3900 || n > 4096 {
 		t.Errorf("%d rows for a node with 4096 slots", n)

@@ -45,7 +45,7 @@ func TestSeveralSizes(t *testing.T) {
 	for _, format := range []string{"table", "markdown", "html"} {
 		expect(t, append(args, "--format", format), "3, 6 and 12 assumed nodes", last, "--nodes 3 --by bytes")
 	}
-	expect(t, append(args, "--format", "csv-skew"), "nodes,", "\n3,", "\n6,", "\n12,")
+	expect(t, append(args, "--format", "csv-skew"), ",nodes,", ",3,,\n", ",6,,\n", ",12,,\n")
 	if r := keysReport(t, "", args[1:]...); len(r.ByNodes) != 3 || len(r.ByNodes[2].Nodes) != 12 || r.ByNodes[0].Skew.Keys != r.Skew.Keys {
 		t.Errorf("by_nodes = %+v", r.ByNodes)
 	}

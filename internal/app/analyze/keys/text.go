@@ -306,13 +306,16 @@ func (r *Report) balanceSection() human.Section {
 		if several {
 			shown = human.Count(nodes)
 		}
-		return human.Shown(shown).With("nodes", nodes).With("covered_slots", r.CoveredSlots)
+		return human.Shown(shown)
+	}
+	withCluster := func(last human.Cell, nodes int) human.Cell {
+		return last.With("nodes", nodes).With("covered_slots", r.CoveredSlots)
 	}
 	for i, own := range r.Skew.known() {
 		for _, size := range r.sizes() {
 			if !r.hasSkew(size) || i >= len(size.Skew.known()) {
-				t.PutHidden(count(size.Count), report.Data("metric", own.by).With("node", "").With("skew_ratio", report.Known(0.0, false)),
-					chanceCell(0, 0), new(attributionReport).causeCell())
+				t.PutHidden(report.Data("metric", own.by).With("node", "").With("skew_ratio", report.Known(0.0, false)),
+					chanceCell(0, 0), withCluster(new(attributionReport).causeCell(), size.Count))
 				continue
 			}
 			n := size.Skew.known()[i]
@@ -324,14 +327,15 @@ func (r *Report) balanceSection() human.Section {
 				cause.Text = ""
 			}
 			t.Put(count(size.Count), human.Text("metric", n.by), size.Nodes[n.Fullest].cell(),
-				human.Value("skew_ratio", n.MaxOverMean, human.Ratio), chanceCell(n.BandLow, n.BandHigh), cause)
+				human.Value("skew_ratio", n.MaxOverMean, human.Ratio), chanceCell(n.BandLow, n.BandHigh),
+				withCluster(cause, size.Count))
 		}
 	}
 	if commandtime.StandsOut(r.Efforts) {
 		n := &r.Efforts[0]
 		mean := lists.SumOf(r.Efforts, func(n commandtime.Node) float64 { return n.Busy() }) / float64(len(r.Efforts))
 		t.Put(count(len(r.Efforts)), human.Text("metric", "time"), human.Text("node", n.Addr), human.Value("skew_ratio", n.Busy()/mean, human.Ratio),
-			human.Shown(human.None), human.Text("cause", report.Printable(n.Commands[0].Name)))
+			human.Shown(human.None), withCluster(human.Text("cause", report.Printable(n.Commands[0].Name)), len(r.Efforts)))
 	}
 	s.Table = t.WithoutEmpty()
 	return s
