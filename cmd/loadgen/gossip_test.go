@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/app/experiment/gossip"
 	"slotbench/internal/testkit"
-	"slotbench/results/tables"
 )
 
 func TestGossipFormats(t *testing.T) {
@@ -18,7 +18,7 @@ func TestGossipFormats(t *testing.T) {
 		"table":    func(out string) bool { return strings.Contains(out, "simulated") && strings.Contains(out, "1,024") },
 		"markdown": func(out string) bool { return strings.Contains(out, "| 5     | simulated |") },
 		"json": func(out string) bool {
-			var rows []tables.GossipRow
+			var rows []gossip.Row
 			return json.Unmarshal([]byte(out), &rows) == nil && len(rows) == 2 && rows[0].Slots == 16384 && rows[1].Slots == 1024 && rows[1].Times < 1
 		},
 		"csv": func(out string) bool {

@@ -11,7 +11,7 @@ import (
 
 	"slotbench/internal/app/run/rundir"
 	"slotbench/results"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 )
 
 // TestReportOfAnExperiment reads the folders that experiments leave. TestVersus
@@ -27,7 +27,7 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 	err := errors.Join(
 		rundir.WriteJSON("c/capacity.json", results.Capacity{Schema: results.Schema, Idle: results.CapacityFinding{PerSec: 12345}}),
 		rundir.WriteJSON("newer/capacity.json", results.Capacity{Schema: results.Schema + 1}),
-		rundir.WriteJSON("o/operate.json", tables.OperatingCosts{Tasks: []tables.OperatorTask{{Task: "remove a node"}}}),
+		rundir.WriteJSON("o/operate.json", costs.OperatingCosts{Tasks: []costs.OperatorTask{{Task: "remove a node"}}}),
 		results.WriteFile(filepath.Join("m", "run", "workload.yaml"), []byte(workload)),
 		results.WriteRun(filepath.Join("m", "run"), moved))
 	if err != nil {

@@ -25,7 +25,6 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/output/outputtest"
 	"slotbench/results"
-	"slotbench/results/tables"
 )
 
 // reportingCommands lists the commands that report, with arguments that they accept, and
@@ -72,7 +71,7 @@ var storedResults = map[string]storedResult{
 	"migrate":  {line: "report migrate"},
 	"operate":  {line: "report operate", tables: "systems idle slots"},
 	"trend":    {line: "trend nights --metric throughput --gate throughput>-3% --cannot-tell-exit 0", tables: "metrics changes gates"},
-	"gossip": {tables: "slots", report: &gossip.Report{Started: storedAt, Tool: "v1.0.0", Rows: []tables.GossipRow{
+	"gossip": {tables: "slots", report: &gossip.Report{Started: storedAt, Tool: "v1.0.0", Rows: []gossip.Row{
 		{Nodes: 10, How: "simulated", Slots: 16384, Links: 90, MessagesPerSec: 28.5, Claimed: 100, MessageBytes: 2568, BytesPerSec: 73188},
 		{Nodes: 6, How: outputtest.UserText, Slots: 16384, Error: "it did not start"},
 		{Nodes: 10, How: "simulated", Slots: 1024, MessagesPerSec: 28.5, MessageBytes: 648, BytesPerSec: 18468, Times: 0.25},

@@ -146,7 +146,7 @@ func TestGateText(t *testing.T) {
 		{compare.GateResult{Gate: "pause < 1s", Metric: "pause", Unit: gate.Millis, Outcome: compare.CannotTell, Limit: 1000, Why: "it was not measured"},
 			`gate "pause < 1s": cannot tell: it was not measured`},
 	} {
-		if got := GateText(test.gate); got != test.want {
+		if got := gate.Text(test.gate); got != test.want {
 			t.Errorf("got  %s\nwant %s", got, test.want)
 		}
 	}

@@ -86,7 +86,7 @@ func TestSideBars(t *testing.T) {
 // TestOverviewLinks checks that the overview links to the warnings.
 func TestOverviewLinks(t *testing.T) {
 	var out bytes.Buffer
-	if err := ComparisonHTML(&out, comparisons()["errors"], nil, Options{}); err != nil {
+	if err := Comparison(&out, FormatHTML, comparisons()["errors"], Options{}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{` first.</a>`, `class="whisker"`, "What was compared"} {

@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
-	"slotbench/results/bycommand"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -42,15 +41,6 @@ func NodesCSV(w io.Writer, records ...*results.Record) error {
 }
 
 func nodesOf(rec *results.Record) []results.Node { return rec.Nodes }
-
-// OperationsCSV writes a header and one line for each operation, in the same
-// form as EventsCSV. Each line ends with the system and its load.
-func OperationsCSV(w io.Writer, records ...*results.Record) error {
-	if len(records) == 0 {
-		return bycommand.CSV(w, nil)
-	}
-	return runsHeadline(records).operationsCSV(w)
-}
 
 // linesCSV writes a line for each element of a list in the records.
 func linesCSV[T any](w io.Writer, records []*results.Record, of func(*results.Record) []T) error {

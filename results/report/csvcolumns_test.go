@@ -16,15 +16,11 @@ import (
 // csvTables holds the functions that write the header of each table whose
 // columns come from the fields of a struct.
 var csvTables = map[string]func(io.Writer) error{
-	"runs":       func(w io.Writer) error { return CSV(w) },
-	"events":     func(w io.Writer) error { return EventsCSV(w) },
-	"nodes":      func(w io.Writer) error { return NodesCSV(w) },
-	"operations": func(w io.Writer) error { return OperationsCSV(w) },
-	"metrics":    func(w io.Writer) error { return MetricsCSV(w) },
-	"intervals":  func(w io.Writer) error { return IntervalsCSV(w) },
-	"migrations": func(w io.Writer) error { return MigrationsCSV(w, nil) },
-	"gossip":     func(w io.Writer) error { return GossipCSV(w, nil) },
-	"tasks":      func(w io.Writer) error { return OperatorTasksCSV(w, nil) },
+	"runs":      func(w io.Writer) error { return CSV(w) },
+	"events":    func(w io.Writer) error { return EventsCSV(w) },
+	"nodes":     func(w io.Writer) error { return NodesCSV(w) },
+	"metrics":   func(w io.Writer) error { return MetricsCSV(w) },
+	"intervals": func(w io.Writer) error { return IntervalsCSV(w) },
 }
 
 // TestCSVColumnsKeepTheirPositions holds each header against its list of columns.

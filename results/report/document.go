@@ -108,7 +108,7 @@ func targetText(rec *results.Record) string {
 	if t.Launched {
 		how = "local"
 	}
-	product := TargetName(t)
+	product := tables.TargetName(t)
 	if product == "" {
 		return rec.Config.Target
 	}
@@ -241,7 +241,7 @@ func replaySection(rec *results.Record) human.Section {
 // systemName returns the product with its version, and the number of nodes if
 // there are several. It is a label in the JSON of trends, so its wording stays.
 func systemName(rec *results.Record) string {
-	name := cmp.Or(TargetName(rec.Target), rec.Config.Target)
+	name := cmp.Or(tables.TargetName(rec.Target), rec.Config.Target)
 	switch {
 	case isReference(rec) && rec.Target.Mode == "cluster":
 		name = product.ReferenceLabel

@@ -188,7 +188,7 @@ func TestSeveralRunsFitAScreen(t *testing.T) {
 func TestMarkdownIsTheSameOnATerminal(t *testing.T) {
 	var piped, shown strings.Builder
 	for out, width := range map[*strings.Builder]int{&piped: 0, &shown: 80} {
-		if err := Markdown(out, migrated(), Options{Width: width}); err != nil {
+		if err := Write(out, FormatMarkdown, migrated(), Options{Width: width}); err != nil {
 			t.Fatal(err)
 		}
 	}

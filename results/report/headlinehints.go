@@ -57,7 +57,7 @@ func (h *headline) atomicHint() (hints []human.Line) {
 		} else if line = withAtomicSystems(line, able); line == nil {
 			continue
 		}
-		names := lists.Map(able, func(rec *results.Record) string { return TargetName(rec.Target) })
+		names := lists.Map(able, func(rec *results.Record) string { return tables.TargetName(rec.Target) })
 		subject := upperFirst(human.Enumerate(slices.Compact(names), "and"))
 		hints = append(hints, hint(subject+" can also move slots atomically", shortest(line)))
 	}

@@ -21,6 +21,7 @@ import (
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -259,7 +260,7 @@ func TestComparisonPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if err := ComparisonHTML(&out, c, sides, Options{}); err != nil {
+	if err := ComparisonOutput(c, sides, "").Write(&out, FormatHTML, human.Style{}); err != nil {
 		t.Fatal(err)
 	}
 	page := out.String()

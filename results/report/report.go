@@ -225,12 +225,6 @@ func Table(w io.Writer, rec *results.Record, o Options) error {
 	return Write(w, FormatTable, rec, o)
 }
 
-// Markdown writes the report for GitHub. Its pictures are separate files: see
-// Files.
-func Markdown(w io.Writer, rec *results.Record, o Options) error {
-	return Write(w, FormatMarkdown, rec, o)
-}
-
 // JSON writes the content of run.json.
 func JSON(w io.Writer, rec *results.Record) error {
 	text, err := results.Marshal(rec)

@@ -2,6 +2,7 @@ package tables
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -152,4 +153,39 @@ func Select(columns string, fields []human.Field) []human.Field {
 	row := Pick(columns, fields)
 	human.FieldNamed(row, "bounds").Value = BoundsOf(row)
 	return row
+}
+
+// DuringCell returns the p99 during a migration or task.
+func DuringCell(p99 *float64, lowerBound bool) human.Cell {
+	cell := human.OptionalValue("p99_during_us", p99, human.Micros).With("lower_bound", lowerBound)
+	if lowerBound {
+		cell.Text = "≥" + cell.Text
+	}
+	return cell
+}
+
+// Pause formats the longest gap between probes that were sent at some resolution:
+// "65.2 ms ± 20 ms", or "≤22.0 ms" if the gap shows no pause.
+func Pause(gapMillis, resolutionMillis float64) string {
+	if mark := assess.Pause(gapMillis, resolutionMillis).Mark(); mark != "" {
+		return mark + human.Millis(gapMillis)
+	}
+	return fmt.Sprintf("%s ± %.3g ms", human.Millis(gapMillis), resolutionMillis)
+}
+
+// Limit words what limited a closed loop. To a client, a full link looks like a busy server.
+func Limit(limitedBy string, t results.Target) string {
+	switch {
+	case !t.Launched && limitedBy == results.LimitedByServer:
+		return "the server or the network"
+	case !t.Launched && limitedBy == results.LimitedByEither:
+		return "the server, network or connections"
+	case !t.Launched && limitedBy == results.LimitedByServerOrClient:
+		return "the server, network or client"
+	case limitedBy == results.LimitedByWaitTime:
+		return "the wait time"
+	case limitedBy == results.LimitedByEmptyQueue:
+		return "an empty queue"
+	}
+	return "the " + human.Clean(limitedBy)
 }

@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"slotbench/results"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 )
 
 // supplyTakeovers completes the run of an earlier release, of which only the records know whether a replica took over.
 func (run *OperateRun) supplyTakeovers(folder string) {
 	for i := range run.Tasks {
-		if t := &run.Tasks[i]; t.Task == tables.LoseNode && t.IncludesWait() {
+		if t := &run.Tasks[i]; t.Task == costs.LoseNode && t.IncludesWait() {
 			t.TakenOver = hasSuccessor(filepath.Join(folder, t.Target+"-"+t.Control, "lose"))
 		}
 	}

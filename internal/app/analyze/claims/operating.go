@@ -13,12 +13,12 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 )
 
 // OperateRun holds the figures of a run of loadgen operate. A nil pointer means
 // that there is no run.
-type OperateRun tables.OperatingCosts
+type OperateRun costs.OperatingCosts
 
 // ReadOperateRun reads the figures from the folder of a run.
 func ReadOperateRun(folder string) (*OperateRun, error) {
@@ -66,7 +66,7 @@ func operatingRows(run *OperateRun) []claimRow {
 const claimedOverhead = 71
 
 // pair is one task under both control planes.
-type pair struct{ gossip, raft *tables.OperatorTask }
+type pair struct{ gossip, raft *costs.OperatorTask }
 
 // pairs returns the tasks that one system has done with gossip and one with raft.
 // If the run has several with gossip, the server that also ran raft is chosen.
@@ -75,7 +75,7 @@ func (run *OperateRun) pairs() (chosen []pair) {
 	best := ""
 	for i := range run.Tasks {
 		g := &run.Tasks[i]
-		r := lists.Find(run.Tasks, func(r *tables.OperatorTask) bool { return r.Control == "raft" && r.Task == g.Task && r.Error == "" })
+		r := lists.Find(run.Tasks, func(r *costs.OperatorTask) bool { return r.Control == "raft" && r.Task == g.Task && r.Error == "" })
 		if g.Control != "gossip" || g.Error != "" || r == nil {
 			continue
 		}
@@ -147,7 +147,7 @@ func (run *OperateRun) overhead(f figures) (Verdict, string) {
 }
 
 // sideName names the system of a row, with its version.
-func sideName(t *tables.OperatorTask) string {
+func sideName(t *costs.OperatorTask) string {
 	return strings.TrimSuffix(t.Target+": "+t.Product, ": ")
 }
 
@@ -173,7 +173,7 @@ func (run *OperateRun) fewerSlots(f figures) (Verdict, string) {
 // if the run contains no such loss.
 func (run *OperateRun) failure(figures) (Verdict, string) {
 	for _, t := range run.Tasks {
-		lost := t.Task == tables.LoseNode || t.Task == tables.ReplaceNode
+		lost := t.Task == costs.LoseNode || t.Task == costs.ReplaceNode
 		if !lost || t.Unavailable == nil || t.Error != "" || t.Control != "raft" {
 			continue
 		}

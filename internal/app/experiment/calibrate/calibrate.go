@@ -16,7 +16,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
-	"slotbench/results/tables"
 )
 
 // Experiment describes the load whose own cost is measured.
@@ -81,7 +80,7 @@ var Tables = []string{"floors"}
 func (r *Report) Output() output.Report { return experiment.Output(r, "", Tables...) }
 
 // Document implements experiment.Content.
-func (r *Report) Document() *human.Document { return tables.Calibration(r.Calibration, r.path) }
+func (r *Report) Document() *human.Document { return document(r.Calibration, r.path) }
 
 // CSV implements experiment.Content. It has a line for each rate at which the floor was measured.
 func (r *Report) CSV(w io.Writer) error {

@@ -67,7 +67,7 @@ func placement(rec *results.Record) string {
 	return tables.Placement(rec)
 }
 
-// furtherFields returns the columns that tables.PutCapacity lacks: those of the load and of the
+// furtherFields returns the columns that putCapacity lacks: those of the load and of the
 // verdict, in the order in which they were added.
 func (s *Record) furtherFields() []human.Field {
 	load := lists.Where(sent.Fields(s.asRun()), func(f human.Field) bool { return f.Name != "pipeline" })

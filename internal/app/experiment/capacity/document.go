@@ -71,7 +71,7 @@ func (r *Report) document(view output.View) *human.Document {
 	judged, notices := r.verdict()
 	if partial := r.Partial(); partial != "" { // the verdict covers only what was measured
 		judged.Lead = append(judged.Lead, human.Line{Text: "PARTIAL: " + partial, Tone: human.Bad})
-		notices = slices.DeleteFunc(notices, func(n notice.Notice) bool { return n.Code == tables.SearchPartial.Code })
+		notices = slices.DeleteFunc(notices, func(n notice.Notice) bool { return n.Code == searchPartial.Code })
 	}
 	answer := r.answer(slices.Compact(limited), view)
 	answer.Gap = len(judged.Lead) > 1
@@ -80,13 +80,13 @@ func (r *Report) document(view output.View) *human.Document {
 	var methods []human.Section
 	for i, s := range r.Systems {
 		replayed = append(replayed, tables.Replayed{System: names[i], Departures: s.Departures})
-		methods = append(methods, tables.CapacityMethod(s.Capacity))
+		methods = append(methods, methodSection(s.Capacity))
 		if r.several {
 			methods[i].Title = names[i] + ": " + methods[i].Title
 		}
 	}
 	doc.Sections = slices.Concat(doc.Sections, tables.Departures(true, replayed...), methods, []human.Section{pointsSection(curves, r.outcomeMetrics())})
-	doc.Origin = tables.CapacityOrigin(first.Capacity)
+	doc.Origin = originOf(first.Capacity)
 	doc.Origin.Subject = tables.Distinct(names)
 	if view.Medium == human.OnPage { // the title right above has them
 		doc.Origin.Subject = ""
@@ -98,9 +98,9 @@ func (r *Report) document(view output.View) *human.Document {
 
 // summarySection returns the table of csv-summary.
 func (r *Report) summarySection() human.Section {
-	section := human.Section{Only: human.InCSV, Table: tables.NewCapacityTable()}
+	section := human.Section{Only: human.InCSV, Table: newCapacityTable()}
 	for _, s := range r.Systems {
-		tables.PutCapacity(section.Table, s.name(), s.Capacity, s.allNotices(), s.furtherFields()...)
+		putCapacity(section.Table, s.name(), s.Capacity, s.allNotices(), s.furtherFields()...)
 	}
 	return section
 }

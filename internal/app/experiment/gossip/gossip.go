@@ -84,7 +84,7 @@ func (e *Experiment) Prepare(*run.Runner) (string, error) {
 	return "", cmp.Or(system.CheckNodeTimeout(e.Timeout), o.Check())
 }
 
-var table = experiment.Table[tables.GossipRow]{Unit: "cluster", Error: func(r *tables.GossipRow) *string { return &r.Error }}
+var table = experiment.Table[Row]{Unit: "cluster", Error: func(r *Row) *string { return &r.Error }}
 
 // system returns the options of a cluster of processes.
 //
@@ -106,11 +106,11 @@ func (e *Experiment) system(nodes int) system.Options {
 func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*Report, error) {
 	started := time.Now()
 	watch := runner.Progress.Watch
-	point := func(how string, nodes int) experiment.Point[tables.GossipRow] {
-		return experiment.Point[tables.GossipRow]{
+	point := func(how string, nodes int) experiment.Point[Row] {
+		return experiment.Point[Row]{
 			Name: fmt.Sprintf("%d nodes, %s", nodes, how),
-			Row:  tables.GossipRow{Nodes: nodes, How: how, Slots: int(slot.DefaultCount)},
-			Observe: func(ctx context.Context, row *tables.GossipRow) (err error) {
+			Row:  Row{Nodes: nodes, How: how, Slots: int(slot.DefaultCount)},
+			Observe: func(ctx context.Context, row *Row) (err error) {
 				if how == simulated {
 					*row, err = Simulate(ctx, e.Simulator, nodes, e.Timeout, watch)
 					return err
@@ -134,7 +134,7 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 }
 
 // launch starts a cluster of real processes, and fills its row.
-func (e *Experiment) launch(ctx context.Context, row *tables.GossipRow, watch live.Watcher) error {
+func (e *Experiment) launch(ctx context.Context, row *Row, watch live.Watcher) error {
 	twin, err := Simulate(ctx, e.Simulator, row.Nodes, e.Timeout, watch)
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (e *Experiment) launch(ctx context.Context, row *tables.GossipRow, watch li
 
 // Report holds a row for each cluster.
 type Report struct {
-	Rows    []tables.GossipRow
+	Rows    []Row
 	Started time.Time
 	Tool    string // slotbench's version
 }
@@ -172,8 +172,8 @@ func (r *Report) Output() output.Report {
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document {
-	subject := tables.Distinct(lists.Map(r.Rows, func(row tables.GossipRow) string { return tables.ProductName(row.How) }))
-	return tables.Gossip(r.Rows, human.Origin{Subject: subject, Time: r.Started, Version: r.Tool})
+	subject := tables.Distinct(lists.Map(r.Rows, func(row Row) string { return tables.ProductName(row.How) }))
+	return document(r.Rows, human.Origin{Subject: subject, Time: r.Started, Version: r.Tool})
 }
 
 // CSV implements experiment.Content.
@@ -182,8 +182,8 @@ func (r *Report) CSV(w io.Writer) error { return output.WriteRows(w, r.Rows) }
 // JSON implements experiment.Content.
 func (r *Report) JSON() any {
 	type noticed struct {
-		tables.GossipRow
+		Row
 		Notices notice.List `json:"notices"`
 	}
-	return lists.Map(r.Rows, func(row tables.GossipRow) noticed { return noticed{row, tables.GossipNotices(row)} })
+	return lists.Map(r.Rows, func(row Row) noticed { return noticed{row, noticesOf(row)} })
 }

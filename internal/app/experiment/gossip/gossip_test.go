@@ -9,7 +9,6 @@ import (
 
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
-	"slotbench/results/tables"
 	"slotbench/server/sim"
 	"slotbench/targets/redis"
 	"slotbench/targets/redis/redistest"
@@ -44,7 +43,7 @@ func TestSimulatedGossip(t *testing.T) {
 // for 16384 slots takes 2 KB of each message.
 func TestGossipWithSlots(t *testing.T) {
 	share := 0.5
-	row := tables.GossipRow{Nodes: 10, Slots: 16384, MessagesPerSec: 100, MessageBytes: 2568, BytesPerSec: 256800, Times: 1, CPUShare: &share}
+	row := Row{Nodes: 10, Slots: 16384, MessagesPerSec: 100, MessageBytes: 2568, BytesPerSec: 256800, Times: 1, CPUShare: &share}
 	if got := withSlots(row, 65536); got.MessageBytes != 2568+6144 || got.BytesPerSec != 871200 || math.Abs(got.Times-3.39) > 0.01 || got.CPUShare != nil {
 		t.Errorf("wrong conversion to 65536 slots: %+v", got)
 	}

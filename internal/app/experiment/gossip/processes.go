@@ -13,7 +13,6 @@ import (
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/live"
-	"slotbench/results/tables"
 	"slotbench/targets"
 )
 
@@ -28,7 +27,7 @@ type bus struct{ system.Idle }
 // a message is. The size argument must therefore come from a simulated cluster
 // with the same number of nodes.
 func measureBus(ctx context.Context, cluster targets.Cluster, timeout time.Duration, size float64,
-	watch live.Watcher) (row tables.GossipRow, err error) {
+	watch live.Watcher) (row Row, err error) {
 	about, err := cluster.Describe(ctx)
 	if err != nil {
 		return row, err

@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/redis/heartbeat"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/live"
-	"slotbench/results/tables"
 )
 
 // Simulator measures a cluster without clients in virtual time. The program
@@ -20,7 +19,7 @@ import (
 type Simulator func(heartbeat.Simulation) (heartbeat.Cost, error)
 
 // simulated says in a row that its cluster was simulated.
-const simulated = tables.GossipSimulated
+const simulated = simulatedHow
 
 // The work grows with the cube of the number of nodes. If a cluster has more
 // than briefAboveNodes nodes, the measurement is shorter, and takes about a minute.
@@ -40,7 +39,7 @@ const claimedPerNode = 10
 // Simulate measures the gossip of a simulated cluster. The simulation
 // has its own clock. Half of the nodes are replicas.
 func Simulate(ctx context.Context, simulator Simulator, nodes int, timeout time.Duration,
-	watch live.Watcher) (tables.GossipRow, error) {
+	watch live.Watcher) (Row, error) {
 	row := newRow(nodes, simulated)
 	var done atomic.Uint64 // share of the simulation that is done, stored as the bits of a float64
 	defer watch.Begin(func() live.Status { return live.Status{Step: "simulating", Share: math.Float64frombits(done.Load())} })()
@@ -91,8 +90,8 @@ func Simulate(ctx context.Context, simulator Simulator, nodes int, timeout time.
 	}
 }
 
-func newRow(nodes int, how string) tables.GossipRow {
-	return tables.GossipRow{
+func newRow(nodes int, how string) Row {
+	return Row{
 		Nodes: nodes, How: how, Slots: int(slot.DefaultCount), Times: 1,
 		Claimed: float64(claimedPerNode * nodes), Links: nodes * (nodes - 1),
 	}
@@ -111,7 +110,7 @@ func liveBytes() int64 {
 
 // withSlots converts a row to a different number of slots. Each message
 // contains one bit for every slot.
-func withSlots(row tables.GossipRow, slots int) tables.GossipRow {
+func withSlots(row Row, slots int) Row {
 	other := row
 	other.Slots = slots
 	other.MessageBytes += float64(slots-row.Slots) / 8

@@ -12,7 +12,6 @@ import (
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
-	"slotbench/results/tables"
 )
 
 // TestRunsOfOlderReleasesStandSideBySide has runs without a stored comparison.
@@ -98,7 +97,7 @@ func TestRowFailsWithAnyMove(t *testing.T) {
 		"a slot stayed": {Migrations: []results.Migration{{}}, Harm: []string{"a slot stayed"}},
 		"":              {Migrations: []results.Migration{{}, {}}},
 	} {
-		var row tables.MigrationRow
+		var row moveCost
 		if row.Fill(record); row.Error != want {
 			t.Errorf("the row has the error %q, want %q", row.Error, want)
 		}

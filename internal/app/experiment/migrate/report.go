@@ -153,8 +153,8 @@ func readComparison(dir string, size shape, runs []compare.Run) (*versus.Report,
 		}
 	}
 	sides := lists.Map(runs, func(run compare.Run) compare.Side {
-		run.Record = tables.FirstMove(run.Record)
-		var row tables.MigrationRow
+		run.Record = firstMove(run.Record)
+		var row moveCost
 		row.Fill(run.Record)
 		name := sideName(systemOf(run.Record), row.Strategy)
 		return compare.Side{Name: name, Runs: []compare.Run{run}, Failure: shell.DropScript(row.Error)}

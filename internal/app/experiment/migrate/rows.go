@@ -20,7 +20,7 @@ import (
 
 // row is a column of the table, for CSV and JSON: the released fields, and then the table's others.
 type row struct {
-	tables.Move
+	Move
 	others []human.Field // from the summary of the comparison
 }
 
@@ -36,7 +36,7 @@ func rowsOf(size shape, compared *versus.Report) []row {
 	rows := make([]row, len(compared.Sides))
 	for i, side := range compared.Sides {
 		r := &rows[i]
-		r.MigrationRow = tables.MigrationRow{Keys: size.keys, ValueBytes: size.valueBytes, Slots: size.slots}
+		r.moveCost = moveCost{Keys: size.keys, ValueBytes: size.valueBytes, Slots: size.slots}
 		if subject, stored := compared.Subjects[side.Name]; stored {
 			r.Target, r.Strategy = subject.System, subject.Strategy
 		} else { // older releases kept only the sideName
@@ -89,7 +89,7 @@ func (r row) besides(own []human.Field) []human.Field {
 
 // fields returns the released columns of the detailed CSV, which are named after the JSON.
 func (r row) fields() []human.Field {
-	return output.Flatten(new(output.Columns), &r.MigrationRow).Fields()
+	return output.Flatten(new(output.Columns), &r.moveCost).Fields()
 }
 
 // object returns a struct for JSON that embeds the Move, and has a member for each other field.
@@ -117,7 +117,7 @@ func (r *Report) CSV(w io.Writer) error {
 
 // summary returns the table of csv-summary.
 func (r *Report) summary() *human.Table {
-	t := tables.MigrationTable(lists.Map(r.rows, func(row row) tables.Move { return row.Move })).Named(human.Summary)
+	t := moveTable(lists.Map(r.rows, func(row row) Move { return row.Move })).Named(human.Summary)
 	for i, fields := range t.Data {
 		t.Data[i] = append(fields, r.rows[i].besides(fields)...)
 	}

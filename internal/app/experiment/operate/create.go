@@ -11,15 +11,15 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/busport"
 	"slotbench/internal/text/live"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 	"slotbench/targets"
 )
 
 // creation holds how long it took to launch a cluster, and what the cluster costs
 // without clients.
 type creation struct {
-	task tables.OperatorTask
-	idle tables.IdleCluster
+	task costs.OperatorTask
+	idle costs.IdleCluster
 }
 
 var creationTable = experiment.Table[creation]{Unit: "new cluster", Error: func(c *creation) *string { return &c.task.Error }}
@@ -49,7 +49,7 @@ func (e *Experiment) create(ctx context.Context, s plane, c *creation, progress 
 		e.atomic[s] = slices.Contains(about.Can.Strategies, targets.Atomic)
 		e.waived[s] = about.Settings[busport.Option] == "no"
 		c.task.Product = about.Product + " " + about.Version
-		c.idle = tables.IdleCluster{Target: s.target, Control: s.control, Product: c.task.Product, Servers: e.Nodes * (1 + e.Replicas)}
+		c.idle = costs.IdleCluster{Target: s.target, Control: s.control, Product: c.task.Product, Servers: e.Nodes * (1 + e.Replicas)}
 		topology, err := cluster.Topology(ctx)
 		if err != nil {
 			return err

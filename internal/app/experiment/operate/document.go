@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
+	"slotbench/results/costs"
 	"slotbench/results/overtime"
 	"slotbench/results/tables"
 )
@@ -25,37 +26,37 @@ func (r *Report) Document() *human.Document {
 		}
 	}
 	charts := human.Section{Only: human.OffTerminal, Charts: slices.Concat(
-		r.bars("time until every node agrees and serves", func(row tables.OperatorTask) *float64 { return &row.Seconds }),
-		r.bars("longest time without service for some slot", func(row tables.OperatorTask) *float64 { return row.Unavailable }))}
+		r.bars("time until every node agrees and serves", func(row costs.OperatorTask) *float64 { return &row.Seconds }),
+		r.bars("longest time without service for some slot", func(row costs.OperatorTask) *float64 { return row.Unavailable }))}
 	doc := r.Costs.Document()
 	doc.Title = "Operating a cluster under load"
 	doc.Sections = slices.Concat([]human.Section{answer, charts}, doc.Sections)
 	return doc
 }
 
-func succeeded(row tables.OperatorTask) bool { return row.Error == "" && row.Product != "" }
+func succeeded(row costs.OperatorTask) bool { return row.Error == "" && row.Product != "" }
 
 // answer sums up the tasks of a system.
 func (r *Report) answer(system string) []human.Cell {
-	rows := slices.DeleteFunc(slices.Clone(r.Costs.Tasks), func(row tables.OperatorTask) bool { return row.System() != system })
-	done := slices.DeleteFunc(slices.Clone(rows), func(row tables.OperatorTask) bool { return !succeeded(row) })
-	var slowest tables.OperatorTask
+	rows := slices.DeleteFunc(slices.Clone(r.Costs.Tasks), func(row costs.OperatorTask) bool { return row.System() != system })
+	done := slices.DeleteFunc(slices.Clone(rows), func(row costs.OperatorTask) bool { return !succeeded(row) })
+	var slowest costs.OperatorTask
 	if len(done) > 0 {
-		slowest = slices.MaxFunc(done, func(a, b tables.OperatorTask) int { return cmp.Compare(a.Seconds, b.Seconds) })
+		slowest = slices.MaxFunc(done, func(a, b costs.OperatorTask) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	}
 	return []human.Cell{
-		tables.PlaneCell(rows[0].Target, rows[0].Control),
+		costs.PlaneCell(rows[0].Target, rows[0].Control),
 		human.Shown(fmt.Sprintf("%d of %d", len(done), len(rows))).With("tasks", len(rows)).With("tasks_done", len(done)).
-			With("requests", lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Requests })),
-		human.Value("errors", lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Errors }), human.Count),
-		human.Value("lost_writes", lists.SumOf(rows, func(row tables.OperatorTask) int64 { return row.Lost }), human.Count),
+			With("requests", lists.SumOf(rows, func(row costs.OperatorTask) int64 { return row.Requests })),
+		human.Value("errors", lists.SumOf(rows, func(row costs.OperatorTask) int64 { return row.Errors }), human.Count),
+		human.Value("lost_writes", lists.SumOf(rows, func(row costs.OperatorTask) int64 { return row.Lost }), human.Count),
 		human.OptionalValue("longest_s", tables.If(len(done) > 0, slowest.Seconds), human.Seconds),
 		human.Text("longest_task", slowest.Task),
 	}
 }
 
 // bars returns the chart of a time by task and system, or none if no task has that time.
-func (r *Report) bars(title string, seconds func(tables.OperatorTask) *float64) []human.Chart {
+func (r *Report) bars(title string, seconds func(costs.OperatorTask) *float64) []human.Chart {
 	chart := plot.Bars{Title: title, Description: title + ", by task and system; the table holds the same numbers."}
 	for _, row := range r.Costs.Tasks {
 		bar := plot.Bar{Group: row.Task, Name: row.System(), Text: "failed"}

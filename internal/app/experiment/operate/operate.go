@@ -13,7 +13,7 @@ import (
 	"slotbench/internal/app/run"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/buildinfo"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 )
 
 // The defaults of an Experiment.
@@ -76,25 +76,25 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	return found, errors.Join(failure, rundir.WriteJSON(runner.Path(costsFile), &found.Costs))
 }
 
-var taskTable = experiment.Table[tables.OperatorTask]{
+var taskTable = experiment.Table[costs.OperatorTask]{
 	Unit:  "task",
-	Fill:  (*tables.OperatorTask).Fill,
-	Error: func(r *tables.OperatorTask) *string { return &r.Error },
+	Fill:  (*costs.OperatorTask).Fill,
+	Error: func(r *costs.OperatorTask) *string { return &r.Error },
 }
 
 // taskPoints returns a point for each chosen task on each system.
-func (e *Experiment) taskPoints() []experiment.Point[tables.OperatorTask] {
+func (e *Experiment) taskPoints() []experiment.Point[costs.OperatorTask] {
 	chosen := slices.DeleteFunc(slices.Clone(tasks), func(t task) bool { return !slices.Contains(e.Tasks, t.name) })
-	var points []experiment.Point[tables.OperatorTask]
+	var points []experiment.Point[costs.OperatorTask]
 	for _, t := range chosen {
 		if t.restarts && e.Upgrade != "" {
 			t = upgradeTask
 		}
 		for _, s := range e.planesFor(t) {
-			points = append(points, experiment.Point[tables.OperatorTask]{
+			points = append(points, experiment.Point[costs.OperatorTask]{
 				Name: fmt.Sprintf("%s, %s", t.title, s),
 				Row:  e.taskRow(t, s),
-				Run:  func(*tables.OperatorTask) (experiment.RunSpec, error) { return e.taskRun(t, s), nil },
+				Run:  func(*costs.OperatorTask) (experiment.RunSpec, error) { return e.taskRun(t, s), nil },
 			})
 		}
 	}
@@ -102,8 +102,8 @@ func (e *Experiment) taskPoints() []experiment.Point[tables.OperatorTask] {
 }
 
 // taskRow returns the columns of a task that are known in advance.
-func (e *Experiment) taskRow(t task, s plane) tables.OperatorTask {
-	row := tables.OperatorTask{Target: s.target, Control: s.control, Task: t.title, Commands: e.operatorCommands(t, s)}
+func (e *Experiment) taskRow(t task, s plane) costs.OperatorTask {
+	row := costs.OperatorTask{Target: s.target, Control: s.control, Task: t.title, Commands: e.operatorCommands(t, s)}
 	if t.moves {
 		row.Strategy = string(e.strategy(s))
 	}

@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 )
 
 // costsFile is the name of the report in the experiment's folder.
@@ -17,7 +17,7 @@ const costsFile = "operate.json"
 
 // Report holds the costs of operating the systems.
 type Report struct {
-	Costs tables.OperatingCosts
+	Costs costs.OperatingCosts
 	dir   string
 }
 
@@ -42,9 +42,9 @@ func (r *Report) CSV(w io.Writer) error { return output.WriteRows(w, r.Costs.Tas
 
 // JSON implements experiment.Content.
 func (r *Report) JSON() any {
-	costs := r.Costs
-	costs.Notices = costs.Document().Notices
-	return &costs
+	whole := r.Costs
+	whole.Notices = whole.Document().Notices
+	return &whole
 }
 
 // Reader reads a Report from its folder.

@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 	"slotbench/targets/products"
 	"slotbench/workloads"
 )
@@ -24,25 +24,25 @@ func (s plane) hasConfigurableSlots() bool {
 	return s.target == products.Reference && s.control != system.ControlGossip
 }
 
-var slotCountTable = experiment.Table[tables.SlotCountCost]{
+var slotCountTable = experiment.Table[costs.SlotCountCost]{
 	Unit:  "slot count",
-	Fill:  (*tables.SlotCountCost).Fill,
-	Error: func(r *tables.SlotCountCost) *string { return &r.Error },
+	Fill:  (*costs.SlotCountCost).Fill,
+	Error: func(r *costs.SlotCountCost) *string { return &r.Error },
 }
 
 // slotCountPoints returns a point for each number of slots, on the systems that
 // can have it. Its run is a closed loop, at whose end one slot moves.
-func (e *Experiment) slotCountPoints(runner *run.Runner) []experiment.Point[tables.SlotCountCost] {
+func (e *Experiment) slotCountPoints(runner *run.Runner) []experiment.Point[costs.SlotCountCost] {
 	planes := slices.DeleteFunc(e.planes(), func(s plane) bool { return !s.hasConfigurableSlots() })
-	return experiment.Grid(planes, e.SlotCounts, experiment.BySystem, func(s plane, slots int) experiment.Point[tables.SlotCountCost] {
+	return experiment.Grid(planes, e.SlotCounts, experiment.BySystem, func(s plane, slots int) experiment.Point[costs.SlotCountCost] {
 		options := run.Options{System: e.cluster(s), Rate: new(0.0), Keys: keys}
 		options.System.ServerArgs = append(options.System.ServerArgs, fmt.Sprint("cluster-slots ", slots))
 		options.Events = []timeline.Event{e.event(s, slotCountDuration, timeline.Event{Kind: timeline.Migrate, Slots: 1})}
 		r := s.run(options, fmt.Sprint("slots-", slots))
-		return experiment.Point[tables.SlotCountCost]{
+		return experiment.Point[costs.SlotCountCost]{
 			Name: fmt.Sprintf("%d slots, %s", slots, s),
-			Row:  tables.SlotCountCost{Target: s.target, Control: s.control, Slots: slots, Strategy: string(e.strategy(s))},
-			Run: func(row *tables.SlotCountCost) (experiment.RunSpec, error) {
+			Row:  costs.SlotCountCost{Target: s.target, Control: s.control, Slots: slots, Strategy: string(e.strategy(s))},
+			Run: func(row *costs.SlotCountCost) (experiment.RunSpec, error) {
 				setup, err := runner.Prepare(options, time.Now()) // the balance needs the compiled workload
 				if err != nil {
 					return r, err

@@ -8,7 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/slot"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 )
 
 // ControlPlanes lists the control planes of the reference server: the ways in
@@ -41,12 +41,12 @@ var setting = []string{"CONFIG", "SET", "slowlog-max-len", "256"}
 // over: gossip may need one and a half node timeouts, and an election.
 func (e *Experiment) downtime() time.Duration { return e.Timeout*3/2 + 3*time.Second }
 
-var createTask = task{title: tables.CreateCluster, commands: typeCreate}
+var createTask = task{title: costs.CreateCluster, commands: typeCreate}
 
 // tasks lists the tasks in the order in which the operate command does them.
 var tasks = []task{
 	{
-		name: "add", title: tables.AddNode, commands: typeAdd, moves: true,
+		name: "add", title: costs.AddNode, commands: typeAdd, moves: true,
 		events: func(e *Experiment, _ plane) []timeline.Event {
 			return []timeline.Event{
 				{Kind: timeline.AddNode},
@@ -55,7 +55,7 @@ var tasks = []task{
 		},
 	},
 	{
-		name: "remove", title: tables.RemoveNode, commands: typeRemove, moves: true,
+		name: "remove", title: costs.RemoveNode, commands: typeRemove, moves: true,
 		events: func(e *Experiment, _ plane) []timeline.Event {
 			last := strconv.Itoa(e.Nodes - 1)
 			return []timeline.Event{
@@ -65,7 +65,7 @@ var tasks = []task{
 		},
 	},
 	{
-		name: "move", title: tables.MoveSlots, commands: typeMove, moves: true,
+		name: "move", title: costs.MoveSlots, commands: typeMove, moves: true,
 		events: func(*Experiment, plane) []timeline.Event {
 			return []timeline.Event{{Kind: timeline.Migrate, Slots: movedSlots, From: "0", To: "1"}}
 		},
@@ -80,7 +80,7 @@ var tasks = []task{
 		},
 	},
 	{
-		name: "restart", title: tables.RestartNodes, commands: typeRestart, restarts: true,
+		name: "restart", title: costs.RestartNodes, commands: typeRestart, restarts: true,
 		events: func(e *Experiment, s plane) (events []timeline.Event) {
 			for i := range e.Nodes {
 				if s.takesOver(e.Replicas) {
@@ -95,13 +95,13 @@ var tasks = []task{
 		},
 	},
 	{
-		name: "lose", title: tables.LoseNode, commands: typeLose,
+		name: "lose", title: costs.LoseNode, commands: typeLose,
 		events: func(e *Experiment, _ plane) []timeline.Event {
 			return []timeline.Event{{Kind: timeline.Kill, Node: strconv.Itoa(lostNode), For: e.downtime()}}
 		},
 	},
 	{
-		name: "replace", title: tables.ReplaceNode, commands: typeReplace, needsHeir: true,
+		name: "replace", title: costs.ReplaceNode, commands: typeReplace, needsHeir: true,
 		events: func(e *Experiment, _ plane) []timeline.Event {
 			node := strconv.Itoa(lostNode)
 			return []timeline.Event{{Kind: timeline.Kill, Node: node}, {At: e.downtime(), Kind: timeline.ReplaceNode, Node: node}}

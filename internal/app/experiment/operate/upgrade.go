@@ -6,12 +6,12 @@ import (
 
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/shell"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 )
 
 // upgradeTask takes the place of the task restart if there is another binary. It upgrades all
 // replicas, and then each primary after a failover, so that the new version serves every slot.
-var upgradeTask = task{name: "restart", title: tables.UpgradeNodes, events: upgradeEvents, commands: typeUpgrade, restarts: true}
+var upgradeTask = task{name: "restart", title: costs.UpgradeNodes, events: upgradeEvents, commands: typeUpgrade, restarts: true}
 
 // upgradeCalm is the time between two steps of an upgrade, once the replicas are in sync.
 const upgradeCalm = time.Second

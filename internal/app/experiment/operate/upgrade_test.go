@@ -9,7 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
 	"slotbench/results"
-	"slotbench/results/tables"
+	"slotbench/results/costs"
 	"slotbench/targets/products"
 )
 
@@ -36,7 +36,7 @@ func TestUpgradeReachesEveryServer(t *testing.T) {
 }
 
 func TestUpgradeNamesBothVersions(t *testing.T) {
-	row := tables.OperatorTask{Target: products.Redis, Control: system.ControlGossip, Task: tables.UpgradeNodes}
+	row := costs.OperatorTask{Target: products.Redis, Control: system.ControlGossip, Task: costs.UpgradeNodes}
 	upgraded := results.Event{Outcome: results.EventDone, Version: "redis 8.0.2"}
 	row.Fill(&results.Record{
 		Target: results.Target{Product: "redis", Version: "7.0.15", Replicas: 1}, Nodes: []results.Node{{Addr: "a:1", Slots: 16384}},
@@ -48,7 +48,7 @@ func TestUpgradeNamesBothVersions(t *testing.T) {
 }
 
 func TestUpgradeTimeIncludesTheWaitsForReplicas(t *testing.T) {
-	row := tables.OperatorTask{Task: tables.UpgradeNodes}
+	row := costs.OperatorTask{Task: costs.UpgradeNodes}
 	row.Fill(&results.Record{Events: []results.Event{
 		{Text: "at=next+2s kill node=0 replica=1 for=500ms", Outcome: results.EventDone, AtSeconds: 2, Seconds: 0.75},
 		{Text: "at=next+1s failover node=0", Outcome: results.EventDone, AtSeconds: 9.75, Seconds: 0.25}, // after a sync of 6 s

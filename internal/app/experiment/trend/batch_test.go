@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/report"
@@ -118,7 +119,7 @@ func TestGatesJudgeTheNewestBatch(t *testing.T) {
 			}
 		})
 		if got := analyse(t, runs, c.gate).Gates[0]; got.Outcome != c.want {
-			t.Errorf("%s: want %s, got %s", c.name, c.want, report.GateText(got))
+			t.Errorf("%s: want %s, got %s", c.name, c.want, gate.Text(got))
 		}
 	}
 }
@@ -133,7 +134,7 @@ func TestUsualNoiseExplainsNoChange(t *testing.T) {
 			}
 		})
 		if got := analyse(t, runs, "p99 < +10%").Gates[0]; got.Outcome != want {
-			t.Errorf("noise of %g: want %s, got %s", lateShare, want, report.GateText(got))
+			t.Errorf("noise of %g: want %s, got %s", lateShare, want, gate.Text(got))
 		}
 	}
 }
@@ -220,7 +221,7 @@ func TestTheNewestRunsOfAnEndlessJobAreJudged(t *testing.T) {
 					}
 				}), "p99 < +10%")
 				if got := h.Gates[0]; (got.Outcome == compare.Held) != (slow == 0) {
-					t.Errorf("%d of %d runs, %s apart, are slow: %s", slow, total, pause, report.GateText(got))
+					t.Errorf("%d of %d runs, %s apart, are slow: %s", slow, total, pause, gate.Text(got))
 				}
 			}
 		}
@@ -235,7 +236,7 @@ func TestALongNightIsJudgedAsAWhole(t *testing.T) {
 		}
 	}), "p99 < +10%")
 	if got := h.Gates[0]; got.Outcome != compare.CannotTell {
-		t.Error(report.GateText(got))
+		t.Error(gate.Text(got))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results/compare"
-	"slotbench/results/report"
 	"slotbench/results/tables"
 )
 
@@ -131,8 +130,8 @@ func (s *Series) changesTable(incidents [][]Change, dates calendar) *human.Table
 	for _, c := range slices.Concat(incidents...) {
 		unit := metricNamed(c.Metric).Unit
 		t.Put(human.Shown(dates.span(c.From, c.To, "and")).With("name", s.Name), s.changeCell(c).With("unit", gate.UnitName(unit)),
-			human.Shown(report.MetricText(c.Before, unit)).With("baseline_value", c.Before),
-			human.Shown(report.MetricText(c.After, unit)).With("value", c.After),
+			human.Shown(gate.Format(c.Before, unit)).With("baseline_value", c.Before),
+			human.Shown(gate.Format(c.After, unit)).With("value", c.After),
 			human.Shown(factsText(c.With, maxTableFacts)).With("with", factsText(c.With, len(c.With))))
 	}
 	return t

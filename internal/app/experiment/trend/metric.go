@@ -11,7 +11,6 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
-	"slotbench/results/report"
 	"slotbench/results/tables"
 )
 
@@ -126,7 +125,7 @@ func (mh MetricHistory) worseSign() float64 {
 	return 1
 }
 
-func (mh MetricHistory) text(value float64) string { return report.MetricText(value, mh.Unit) }
+func (mh MetricHistory) text(value float64) string { return gate.Format(value, mh.Unit) }
 
 // usableBatches returns the batches that have a value of a metric.
 func (s *Series) usableBatches(mh MetricHistory) []Batch {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
-	"slotbench/results/report"
 )
 
 // setUp makes a run that of one of two servers. It leaves the run out by clearing its name.
@@ -63,7 +63,7 @@ func TestAPersistentValueHasItsOwnSeries(t *testing.T) {
 				h := analyse(t, twoServers(tell, second, tonight), "p99 < +10%")
 				got := lists.Map(h.Gates, func(g compare.GateResult) string { return g.Outcome })
 				if !slices.Equal(got, []string{compare.Held, want}) || len(h.Series[0].Runs) != 15 {
-					t.Errorf("%s, ×%g tonight, the second server ×%g: %q", name, tonight, second, lists.Map(h.Gates, report.GateText))
+					t.Errorf("%s, ×%g tonight, the second server ×%g: %q", name, tonight, second, lists.Map(h.Gates, gate.Text))
 				}
 			}
 		}
@@ -116,7 +116,7 @@ func TestGatesCannotTellWithInseparableSystems(t *testing.T) {
 	} {
 		got := analyse(t, twoServers(c.tell, c.second, c.tonight), c.gate).Gates[0]
 		if got.Outcome != c.want || strings.Contains(got.Why, "--label system=") != (c.want == compare.CannotTell) {
-			t.Errorf("%s: want %s, got %s", name, c.want, report.GateText(got))
+			t.Errorf("%s: want %s, got %s", name, c.want, gate.Text(got))
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
@@ -191,7 +192,7 @@ func TestGatesHoldTheNewestRunAgainstTheHistory(t *testing.T) {
 		newest.Verdict.Status = c.verdict
 		h := analyse(t, runs, c.gate)
 		if got := h.Gates[0]; got.Outcome != c.want || h.Unfit != (c.verdict != results.Valid && c.want != compare.Held) {
-			t.Errorf("%+v: %s", c, report.GateText(got))
+			t.Errorf("%+v: %s", c, gate.Text(got))
 		}
 	}
 }
@@ -236,7 +237,7 @@ func put(t *testing.T, path string, text []byte) {
 
 func TestADamagedRecordStopsGatesOnlyIfItMayBeTheNewest(t *testing.T) {
 	dir := store(t, nightly(12, func(int, *results.Record) {}))
-	gate, _ := compare.ParseGate("p99 < +10%")
+	limit, _ := compare.ParseGate("p99 < +10%")
 	put(t, filepath.Join(dir, "notes.json"), []byte("[]"))
 	for _, step := range [][2]string{{"night-003/run.json", compare.Held}, {"night-012/undo.json", compare.CannotTell}} {
 		put(t, filepath.Join(dir, step[0]), []byte(`{"schema": 1, "na`))
@@ -244,8 +245,8 @@ func TestADamagedRecordStopsGatesOnlyIfItMayBeTheNewest(t *testing.T) {
 		if err != nil || len(stored.Runs) != 11 {
 			t.Fatalf("%d runs, %v; want 11", len(stored.Runs), err)
 		}
-		if got := Analyse(stored, Options{Gates: []compare.Gate{gate}}).Gates[0]; got.Outcome != step[1] {
-			t.Errorf("with %s: %s", step[0], report.GateText(got))
+		if got := Analyse(stored, Options{Gates: []compare.Gate{limit}}).Gates[0]; got.Outcome != step[1] {
+			t.Errorf("with %s: %s", step[0], gate.Text(got))
 		}
 	}
 }

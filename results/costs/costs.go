@@ -1,4 +1,6 @@
-package tables
+// Package costs holds the stored result of loadgen operate, and its tables. It lies apart from that
+// experiment since analyze claims reads it too.
+package costs
 
 import (
 	"cmp"
@@ -34,11 +36,11 @@ type OperatorTask struct {
 	KeptDown    float64  `json:"kept_down_seconds"` // the fixed time for which the run kept nodes down, in total
 	TakenOver   bool     `json:"taken_over"`        // a replica took the slots of a dead node
 	// P99DuringLowerBound is true if the p99 of a step fell among requests without a reply.
-	P99DuringLowerBound bool `json:"p99_during_lower_bound,omitempty" csv:"-"`
+	P99DuringLowerBound bool `json:"p99_during_lower_bound,omitempty"`
 	// In an upgrade, Upgraded of the cluster's Servers went from Product to UpgradedTo.
-	UpgradedTo string `json:"upgraded_to,omitempty" csv:"-"`
-	Upgraded   int    `json:"upgraded_servers,omitempty" csv:"-"`
-	Servers    int    `json:"servers,omitempty" csv:"-"`
+	UpgradedTo string `json:"upgraded_to,omitempty"`
+	Upgraded   int    `json:"upgraded_servers,omitempty"`
+	Servers    int    `json:"servers,omitempty"`
 }
 
 // Fill sets the row's figures from the record of a run that carried out the

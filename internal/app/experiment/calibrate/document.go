@@ -1,4 +1,4 @@
-package tables
+package calibrate
 
 import (
 	"fmt"
@@ -10,9 +10,9 @@ import (
 
 var ceilingNotReached = notice.Define("ceiling_not_reached", notice.Warning)
 
-// Calibration describes the load generator's maximum rate and its own response
+// document describes the load generator's maximum rate and its own response
 // times. path is the file in which they are saved, or "".
-func Calibration(c *results.CalibrationFile, path string) *human.Document {
+func document(c *results.CalibrationFile, path string) *human.Document {
 	ceiling := human.Facts().Named(human.Summary)
 	text := fmt.Sprintf("%s closed loop; %s requests per CPU second of its threads; the busiest was busy %s",
 		human.Rate(c.CeilingPerSec), human.Number(c.PerCPUSecond), human.Percent(c.BusyShare))

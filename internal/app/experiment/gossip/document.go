@@ -1,4 +1,4 @@
-package tables
+package gossip
 
 import (
 	"fmt"
@@ -7,11 +7,12 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/tables"
 )
 
-// GossipRow holds the cost of the cluster bus, on which nodes exchange
+// Row holds the cost of the cluster bus, on which nodes exchange
 // messages, for a cluster of a given size and number of slots.
-type GossipRow struct {
+type Row struct {
 	Nodes          int      `json:"nodes"`
 	How            string   `json:"how"`   // "simulated", or the server whose processes were measured
 	Slots          int      `json:"slots"` // slots of the cluster; only figures for 16384 slots are measured or simulated, all others are computed from these
@@ -29,25 +30,25 @@ type GossipRow struct {
 	Error          string   `json:"error,omitempty"`
 }
 
-// GossipSimulated is the How of a row whose cluster was simulated.
-const GossipSimulated = "simulated"
+// simulatedHow is the How of a row whose cluster was simulated.
+const simulatedHow = "simulated"
 
 // segmentBytes is the payload of one TCP segment in a standard Ethernet frame.
 const segmentBytes = 1460
 
-// GossipNotices returns the notices of a row.
-func GossipNotices(r GossipRow) notice.List {
-	return Failure(fmt.Sprintf("%d nodes, %s", r.Nodes, ProductName(r.How)), r.Error)
+// noticesOf returns the notices of a row.
+func noticesOf(r Row) notice.List {
+	return tables.Failure(fmt.Sprintf("%d nodes, %s", r.Nodes, tables.ProductName(r.How)), r.Error)
 }
 
-// Gossip returns the rows as tables.
-func Gossip(rows []GossipRow, origin human.Origin) *human.Document {
+// document returns the rows as tables.
+func document(rows []Row, origin human.Origin) *human.Document {
 	doc := &human.Document{Title: "Idle clusters", Origin: origin, More: "More: --format table"}
 	clusters := human.NewTable("nodes", "", "links", "messages/s", "claimed", "message", "packets", "traffic", "CPU", "memory",
 		"join seen", "move seen", "failure detected").Texts(1).Named(human.Summary)
 	slots := human.NewTable("nodes", "slots", "message", "traffic", "of 16,384", "claimed").Named("slots")
 	for _, r := range rows {
-		doc.Notices.Add(GossipNotices(r)...)
+		doc.Notices.Add(noticesOf(r)...)
 		message := human.Value("message_bytes", r.MessageBytes, human.Bytes)
 		traffic := human.Shown(human.Bytes(r.BytesPerSec)+"/s").With("traffic_bytes_per_s", r.BytesPerSec)
 		if r.Slots != 16384 && r.MessagesPerSec > 0 {
@@ -57,20 +58,20 @@ func Gossip(rows []GossipRow, origin human.Origin) *human.Document {
 		}
 		cells := []human.Cell{
 			human.Shown(human.Count(r.Nodes)).With("time", origin.Time),
-			human.Shown(ProductName(r.How)).With("target", results.ProductText(r.How)).With("nodes", r.Nodes),
+			human.Shown(tables.ProductName(r.How)).With("target", results.ProductText(r.How)).With("nodes", r.Nodes),
 		}
-		cells = append(cells, CellsIf(r.MessagesPerSec > 0, human.Value("links", r.Links, human.Count),
+		cells = append(cells, tables.CellsIf(r.MessagesPerSec > 0, human.Value("links", r.Links, human.Count),
 			human.Value("messages_per_s", r.MessagesPerSec, human.Number), human.Value("claimed_messages_per_s", r.Claimed, human.Number),
 			message, human.Shown(human.Count(int(r.MessageBytes+segmentBytes-1)/segmentBytes)), traffic)...)
 		clusters.Put(append(cells,
 			human.OptionalValue("cpu_share", r.CPUShare, human.Percent), human.OptionalValue("memory_bytes", r.MemoryBytes, human.Bytes),
 			human.OptionalValue("join_seen_s", r.JoinedSeconds, human.Seconds), human.OptionalValue("move_seen_s", r.MovedSeconds, human.Seconds),
-			WithNotices(human.OptionalValue("death_seen_s", r.FailedSeconds, human.Seconds), GossipNotices(r)))...)
+			tables.WithNotices(human.OptionalValue("death_seen_s", r.FailedSeconds, human.Seconds), noticesOf(r)))...)
 	}
 	doc.Sections = []human.Section{{Title: "What the cluster bus costs", Table: clusters, Notes: human.Say(
 		"Links, messages, traffic and CPU (of one core) are totals for all nodes, memory is per node; no client uses the clusters. " +
 			"Claimed: the often quoted ten messages per second per node. Packets have 1,460 bytes.")}}
-	if slices.ContainsFunc(rows, func(r GossipRow) bool { return r.How != GossipSimulated }) {
+	if slices.ContainsFunc(rows, func(r Row) bool { return r.How != simulatedHow }) {
 		bus := &doc.Sections[0]
 		bus.Notes = append(bus.Notes, human.Say("Join seen is measured only in simulated clusters: no node joins the real processes.")...)
 	}

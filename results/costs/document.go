@@ -1,4 +1,4 @@
-package tables
+package costs
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
+	"slotbench/results/tables"
 )
 
 // Document returns the costs as tables, and then the commands.
@@ -15,25 +16,25 @@ func (all *OperatingCosts) Document() *human.Document {
 	var subjects []string
 	for _, r := range all.Tasks {
 		failures.Add(r.failure()...)
-		subjects = append(subjects, Subject(r.Target, r.Product))
+		subjects = append(subjects, tables.Subject(r.Target, r.Product))
 	}
 	for _, r := range all.SlotCounts {
-		failures.Add(Failure(fmt.Sprintf("%d slots, %s", r.Slots, systemText(r.Target, r.Control)), r.Error)...)
+		failures.Add(tables.Failure(fmt.Sprintf("%d slots, %s", r.Slots, systemText(r.Target, r.Control)), r.Error)...)
 	}
 	return &human.Document{
-		Origin:   human.Origin{Subject: Distinct(subjects), Time: all.Started, Version: all.Tool},
+		Origin:   human.Origin{Subject: tables.Distinct(subjects), Time: all.Started, Version: all.Tool},
 		Sections: []human.Section{all.tasksSection(), idleSection(all.Idle), slotCountSection(all.SlotCounts), all.commandsSection()},
-		Notices:  Renewed(failures, all.Notices),
+		Notices:  tables.Renewed(failures, all.Notices),
 	}
 }
 
-func (r *OperatorTask) failure() notice.List { return Failure(r.Task+", "+r.System(), r.Error) }
+func (r *OperatorTask) failure() notice.List { return tables.Failure(r.Task+", "+r.System(), r.Error) }
 
 func (all *OperatingCosts) tasksSection() human.Section {
 	t := human.NewTable("task", "system", "commands", "time", "p99 before", "during", "errors", "no service", "lost").Texts(1).Named(human.Summary)
 	mixed := slices.ContainsFunc(all.Tasks, func(r OperatorTask) bool { return r.Method() == "atomic" })
 	for i, r := range all.Tasks {
-		task := SystemCell(r.Task, all.Started, r.Target, r.Product, all.Tool) // its systems are local
+		task := tables.SystemCell(r.Task, all.Started, r.Target, r.Product, all.Tool) // its systems are local
 		if i > 0 && r.Task == all.Tasks[i-1].Task {
 			task.Text = ""
 		}
@@ -41,17 +42,17 @@ func (all *OperatingCosts) tasksSection() human.Section {
 		if mixed && r.Method() == "key-by-key" {
 			system.Text += "*"
 		}
-		cells := append([]human.Cell{task, system}, CellsIf(r.Product != "",
+		cells := append([]human.Cell{task, system}, tables.CellsIf(r.Product != "",
 			human.Value("commands", len(r.Commands), human.Count), human.Value("duration_s", r.Seconds, human.Seconds),
 			human.OptionalValue("p99_before_us", r.P99BeforeUS, human.Micros),
-			duringCell(r.P99DuringUS, r.P99DuringLowerBound).With("requests", r.Requests),
+			tables.DuringCell(r.P99DuringUS, r.P99DuringLowerBound).With("requests", r.Requests),
 			human.Value("errors", r.Errors, human.Count), human.OptionalValue("downtime_s", r.Unavailable, human.Seconds))...)
-		lost := human.OptionalValue("lost_writes", If(r.Product != "", r.Lost), human.Count)
-		t.Put(append(cells, WithNotices(lost.With("verdict", r.Verdict), notice.Merge(r.failure(), all.Notices)))...)
+		lost := human.OptionalValue("lost_writes", tables.If(r.Product != "", r.Lost), human.Count)
+		t.Put(append(cells, tables.WithNotices(lost.With("verdict", r.Verdict), notice.Merge(r.failure(), all.Notices)))...)
 	}
 	legend := human.Say("Time: until every node agrees and serves, without the time for which a node is kept down. " +
 		"No service: the longest time without an answer from some slot. Lost: acknowledged writes that are gone.")
-	return human.Section{ID: HeadlineID, Title: "What it takes to operate a cluster", Table: t, Notes: append(legend, lists.Map(all.differences(), human.Item)...)}
+	return human.Section{ID: tables.HeadlineID, Title: "What it takes to operate a cluster", Table: t, Notes: append(legend, lists.Map(all.differences(), human.Item)...)}
 }
 
 func (all *OperatingCosts) commandsSection() human.Section {
@@ -94,7 +95,7 @@ func slotCountSection(rows []SlotCountCost) human.Section {
 		if r.Error == "" {
 			t.Put(PlaneCell(r.Target, r.Control), human.Value("slots", r.Slots, human.Count), human.Value("throughput_ops_per_s", r.OpsPerSec, human.Number),
 				human.OptionalValue("memory_bytes", r.MemoryBytes, human.Bytes), human.Value("move_seen_s", r.MovedSeconds, human.Seconds),
-				human.OptionalValue("skew_ratio", If(r.Balance > 0, r.Balance), human.Ratio), human.Text("method", r.Strategy))
+				human.OptionalValue("skew_ratio", tables.If(r.Balance > 0, r.Balance), human.Ratio), human.Text("method", r.Strategy))
 		}
 	}
 	return human.Section{Title: "By the number of slots", Table: t.WithoutEmpty(), Notes: human.Say(

@@ -1,4 +1,4 @@
-package tables
+package migrate
 
 import (
 	"cmp"
@@ -14,10 +14,11 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/tables"
 )
 
-// MigrationRow holds the cost of moving slots once. Of several runs, it has the typical values.
-type MigrationRow struct {
+// moveCost holds the cost of moving slots once. Of several runs, it has the typical values.
+type moveCost struct {
 	Target        string   `json:"target"`
 	Product       string   `json:"product"`
 	Strategy      string   `json:"strategy"`
@@ -47,13 +48,13 @@ type MigrationRow struct {
 }
 
 // Fill sets a row's figures from the record of its run.
-func (r *MigrationRow) Fill(rec *results.Record) {
-	rec = FirstMove(rec)
+func (r *moveCost) Fill(rec *results.Record) {
+	rec = firstMove(rec)
 	r.fill([]*results.Record{rec}, assess.Run(rec).Figure)
 }
 
-// FirstMove returns a record with only its first migration. Older releases added a second for the p99.
-func FirstMove(rec *results.Record) *results.Record {
+// firstMove returns a record with only its first migration. Older releases added a second for the p99.
+func firstMove(rec *results.Record) *results.Record {
 	if len(rec.Migrations) < 2 || rec.Migrations[1].Error != "" {
 		return rec
 	}
@@ -63,9 +64,9 @@ func FirstMove(rec *results.Record) *results.Record {
 }
 
 // fill sets a row from one or more runs, and the assessed figures of all of them together.
-func (r *MigrationRow) fill(records []*results.Record, figure func(metric string) assess.Figure) {
+func (r *moveCost) fill(records []*results.Record, figure func(metric string) assess.Figure) {
 	counts := assess.Counts(records)
-	r.Product = Product(records[0].Target)
+	r.Product = tables.Product(records[0].Target)
 	r.Verdict = assess.VerdictOf(records)
 	r.Errors = counts.Errors
 	var moves []results.Migration
@@ -83,7 +84,7 @@ func (r *MigrationRow) fill(records []*results.Record, figure func(metric string
 	}
 	optional := func(metric string) *float64 {
 		f := figure(metric)
-		return If(f.Known, f.Value)
+		return tables.If(f.Known, f.Value)
 	}
 	count := func(metric string) int64 { return int64(math.Round(figure(metric).Value)) }
 	r.Strategy = moves[0].Strategy
@@ -107,14 +108,14 @@ func (r *MigrationRow) fill(records []*results.Record, figure func(metric string
 	r.DuringLowerBounds = moves[0].DuringLowerBounds
 }
 
-// Move is a MigrationRow with what else its runs know. The row itself must stay comparable.
+// Move is a moveCost with what else its runs know. The row itself must stay comparable.
 type Move struct {
-	MigrationRow
+	moveCost
 	Started time.Time   `json:"started,omitzero"`
 	Tool    string      `json:"tool"`
 	Notices notice.List `json:"notices"`
 
-	build         string // see Build
+	build         string // see tables.Build
 	duringAtLeast bool   // P99DuringUS is a lower bound
 }
 
@@ -123,50 +124,40 @@ func (m *Move) FillRuns(records []*results.Record, figure func(metric string) as
 	m.fill(records, figure)
 	m.Started = records[0].Started
 	m.Tool = records[0].Environment.Tool
-	m.build = Build(records[0].Target, records[0].Environment)
+	m.build = tables.Build(records[0].Target, records[0].Environment)
 	m.Notices = notice.Merge(lists.Map(records, (*results.Record).AllNotices)...)
 	m.duringAtLeast = figure("during.p99").Kind == assess.AtLeast
 }
 
 // Failure returns the notice of a move that failed.
 func (m *Move) Failure() notice.List {
-	return Failure(fmt.Sprintf("%s, %s, %s", m.Target, m.Strategy, human.Counted(m.Keys, "key")), m.Error)
+	return tables.Failure(fmt.Sprintf("%s, %s, %s", m.Target, m.Strategy, human.Counted(m.Keys, "key")), m.Error)
 }
 
-// AllMigrationColumns returns the rows as one wide table.
-func AllMigrationColumns(rows []MigrationRow) human.Section {
-	moves := lists.Map(rows, func(r MigrationRow) Move { return Move{MigrationRow: r} })
-	s := human.Section{Table: MigrationTable(moves)}
-	for _, m := range moves {
-		s.Notes = append(s.Notes, lists.Map(m.Failure(), human.NoticeLine)...)
-	}
-	return s
-}
-
-// MigrationTable returns a table with a row for each move.
-func MigrationTable(moves []Move) *human.Table {
+// moveTable returns a table with a row for each move.
+func moveTable(moves []Move) *human.Table {
 	t := human.NewTable("target", "strategy", "keys", "moved", "time", "MB/s", "pause", "p99 before", "during", "after",
 		"MOVED", "ASK", "TRYAGAIN", "errors", "lost", "verdict").Texts(1, 15)
 	for _, m := range moves {
-		verdict := WithNotices(human.Text("verdict", m.Verdict), notice.Merge(m.Failure(), m.Notices))
+		verdict := tables.WithNotices(human.Text("verdict", m.Verdict), notice.Merge(m.Failure(), m.Notices))
 		if !m.moved() {
 			verdict.Text = "FAILED"
 		}
-		cells := []human.Cell{SystemCell(m.Target, m.Started, m.Target, m.Product, m.build), human.Text("method", m.Strategy), human.Value("keys", m.Keys, human.Count)}
+		cells := []human.Cell{tables.SystemCell(m.Target, m.Started, m.Target, m.Product, m.build), human.Text("method", m.Strategy), human.Value("keys", m.Keys, human.Count)}
 		t.Put(slices.Concat(cells, m.figureCells(), []human.Cell{verdict})...)
 	}
 	return t
 }
 
 func (m *Move) figureCells() []human.Cell {
-	pause := human.OptionalValue("pause_ms", m.PauseMillis, func(ms float64) string { return Pause(ms, m.Resolution) })
-	during := duringCell(m.P99DuringUS, m.duringAtLeast || (m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS)))
+	pause := human.OptionalValue("pause_ms", m.PauseMillis, func(ms float64) string { return tables.Pause(ms, m.Resolution) })
+	during := tables.DuringCell(m.P99DuringUS, m.duringAtLeast || (m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS)))
 	if m.P99DuringUS == nil {
 		during.Text = "too short"
 	}
-	return CellsIf(m.moved(), human.OptionalValue("moved_bytes", If(m.Bytes > 0, m.Bytes), human.Bytes),
+	return tables.CellsIf(m.moved(), human.OptionalValue("moved_bytes", tables.If(m.Bytes > 0, m.Bytes), human.Bytes),
 		human.Value("migration_s", m.Seconds, human.Seconds),
-		human.Shown(human.Significant(m.MBPerSec, 3)), pause.With("pause_resolution_ms", If(m.PauseMillis != nil, m.Resolution)),
+		human.Shown(human.Significant(m.MBPerSec, 3)), pause.With("pause_resolution_ms", tables.If(m.PauseMillis != nil, m.Resolution)),
 		human.OptionalValue("p99_before_us", m.P99BeforeUS, human.Micros), during,
 		human.OptionalValue("p99_after_us", m.P99AfterUS, human.Micros),
 		human.Value("moved_replies", m.Moved, human.Count), human.Value("ask_replies", m.Ask, human.Count),
@@ -174,23 +165,5 @@ func (m *Move) figureCells() []human.Cell {
 		human.Value("lost_writes", m.Lost, human.Count).With("duplicated_keys", m.Doubled))
 }
 
-// duringCell returns the p99 during a migration or task.
-func duringCell(p99 *float64, lowerBound bool) human.Cell {
-	cell := human.OptionalValue("p99_during_us", p99, human.Micros).With("lower_bound", lowerBound)
-	if lowerBound {
-		cell.Text = "≥" + cell.Text
-	}
-	return cell
-}
-
 // moved reports whether the run got far enough to have results.
-func (r *MigrationRow) moved() bool { return r.Product != "" && (r.Error == "" || r.Seconds != 0) }
-
-// Pause formats the longest gap between probes that were sent at some resolution:
-// "65.2 ms ± 20 ms", or "≤22.0 ms" if the gap shows no pause.
-func Pause(gapMillis, resolutionMillis float64) string {
-	if mark := assess.Pause(gapMillis, resolutionMillis).Mark(); mark != "" {
-		return mark + human.Millis(gapMillis)
-	}
-	return fmt.Sprintf("%s ± %.3g ms", human.Millis(gapMillis), resolutionMillis)
-}
+func (r *moveCost) moved() bool { return r.Product != "" && (r.Error == "" || r.Seconds != 0) }
