@@ -23,7 +23,7 @@ func TestGossipFormats(t *testing.T) {
 		},
 		"csv": func(out string) bool {
 			lines, err := csv.NewReader(strings.NewReader(out)).ReadAll()
-			return err == nil && len(lines) == 3 && lines[0][0] == "nodes" && lines[2][2] == "1024"
+			return err == nil && len(lines) == 2 && lines[0][2] == "nodes"
 		},
 	} {
 		p := start(t, append(flags, "--format", format)...)

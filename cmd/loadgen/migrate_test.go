@@ -80,11 +80,11 @@ func TestMigrateOptions(t *testing.T) {
 		{slowAndFast, "--gate 'migration < +5%' " + sysA, exitUsage, ""},
 		{nil, "--replicas 1 --sizes 20 --value-size 16kb", exitOK, "replicas=3 keys=30|20 value_bytes=16000|16000"},
 		{nil, "--replicas 1 " + existing, exitUsage, ""},
-		{systems{sysA: {limit(500)}}, "--rate 0 " + sysA, exitOK, "seconds=0.02"},
+		{systems{sysA: {limit(500)}}, "--rate 0 " + sysA, exitOK, "migration_s=0.02"},
 		{nil, sysA + " " + sysA, exitOK, "runs=1|1"},
-		{failing, sysA + " " + sysB, exitFailed, "seconds=0.02|0"},
-		{atomicToo, sysB, exitOK, "strategy=key-by-key|atomic"},
-		{atomicToo, "--strategy atomic " + sysA + " " + sysB, exitUsage, "seconds=0|0.02"},
+		{failing, sysA + " " + sysB, exitFailed, "migration_s=0.02|"},
+		{atomicToo, sysB, exitOK, "method=key-by-key|atomic"},
+		{atomicToo, "--strategy atomic " + sysA + " " + sysB, exitUsage, "migration_s=|0.02"},
 	} {
 		s := simulate(t, c.systems.open, tenSlots+"--format csv "+c.flags).exits(c.exit)
 		if c.cells == "" {
@@ -102,20 +102,20 @@ func TestMigrateSaysTheSameInEachFormat(t *testing.T) {
 	testkit.Long(t)
 	onOneCPU(t)
 	s := simulate(t, systems{sysA: {movesIn(40 * ms)}}.open, "migrate --sizes 30 --slots 10 --rate 1000 --format csv-summary", sysA).exits(exitOK)
-	const same = "migration_s=0.4 migration_median_of=3 moved_bytes=100 migration_bytes_per_s=250 bounds=pause_ms:at_most+source_peak_memory_bytes:at_least+node_peak_memory_bytes:at_least"
-	s.checkCells(same)
+	const same = "migration_s=0.4 migration_median_of=3 moved_bytes=100 migration_bytes_per_s=250"
+	s.checkCells(same + " bounds=pause_ms:at_most+source_peak_memory_bytes:at_least+node_peak_memory_bytes:at_least")
 	var rows []map[string]any
 	if err := json.Unmarshal([]byte(s.reported("json")), &rows); err != nil {
 		t.Fatal(err)
 	}
-	const released = " seconds=0.4 bytes=100 mb_per_sec=0.00025 keys=30"
-	for pair := range strings.FieldsSeq(same + released) {
+	const ofMove = " seconds=0.4 bytes=100 mb_per_sec=0.00025 keys=30"
+	for pair := range strings.FieldsSeq(same + ofMove) {
 		if name, want, _ := strings.Cut(pair, "="); fmt.Sprint(rows[0][name]) != strings.ReplaceAll(want, "+", " ") {
 			t.Errorf("JSON has %s = %v, want %s", name, rows[0][name], want)
 		}
 	}
 	s.printAgain("csv")
-	s.checkCells(same + released)
+	s.checkCells(same + " keys=30")
 }
 
 func TestInterruptedMigrateKeepsItsRunsAndRestoresTheCluster(t *testing.T) {

@@ -39,7 +39,7 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 		"m --format json": `"strategy":"atomic","keys":700,"value_bytes":30,"seconds":2,`,
 		"m --format html": "2.00 s",
 		"o --format html": "<svg",
-		"c --format csv":  "trial.rate_per_sec",
+		"c --format csv":  "\ncapacity,",
 		"o --files":       "report.html",
 		"m":               "local:redis",
 	} {
@@ -62,7 +62,7 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 		t.Errorf("exit %d; want the run's row, and a word on the experiment:\n%s%s", code, &rows, &said)
 	}
 	for args, want := range map[string]string{
-		"report o c --format csv":                  "collects only runs, and there are none",
+		"report o c --format csv":                  "collects only runs and comparisons, and there are none",
 		"sweep --vary pipeline=1,2 --out nights/1": "would be replaced",
 	} {
 		var stderr strings.Builder

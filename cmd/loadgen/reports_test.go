@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +21,7 @@ import (
 	"slotbench/internal/app/experiment/calibrate"
 	"slotbench/internal/app/experiment/gossip"
 	"slotbench/internal/app/experiment/versus"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/testkit"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -234,10 +236,27 @@ func (s storedResult) check(t *testing.T, manual, golden string) {
 	if text := outputs[output.JSON]; strings.Contains(text, "}\n{") { // one record after the other
 		outputs[output.JSON] = "[" + strings.ReplaceAll(text, "}\n{", "},{") + "]"
 	}
+	outputs[output.CSVSummary] = withoutMinorColumns(t, outputs[output.CSVSummary])
 	if err := outputtest.Check(outputs, manual); err != nil {
 		t.Error(err)
 	}
 	testkit.Golden(t, golden, pinned.String())
+}
+
+// withoutMinorColumns returns a summary without the columns that follow from the list of metrics alone.
+func withoutMinorColumns(t *testing.T, summary string) string {
+	lines, err := csv.NewReader(strings.NewReader(summary)).ReadAll()
+	if err != nil || len(lines) == 0 {
+		t.Fatalf("the summary has %d lines: %v", len(lines), err)
+	}
+	for at, name := range slices.Backward(slices.Clone(lines[0])) {
+		if isMinorColumn(name) {
+			lines = lists.Map(lines, func(line []string) []string { return slices.Delete(line, at, at+1) })
+		}
+	}
+	var text strings.Builder
+	_ = csv.NewWriter(&text).WriteAll(lines) // writing to memory never fails
+	return text.String()
 }
 
 func readStored(t *testing.T, dir string) experiment.Report {

@@ -115,8 +115,8 @@ func TestLineOnTwoServers(t *testing.T) {
 	const table = `(?m)^\| throughput .*\n.*\n(\| [GS]ET .*/s.*/s.*[%×].*cannot tell.*\n){2}\n`
 	expectOutput(t, line+" --out s --format markdown --gate throughput>-5%", exitGate, table, "--runs 10")
 	expectOutput(t, "report s --format markdown", exitOK, table)
-	expectOutput(t, "report s --format csv-summary", exitOK, `^time,target,product,version,workload,(.*\n){5}$`)
-	expectOutput(t, "report s --format csv-table", exitOK, `^name,.*,test\n(01-set.*,SET\n){2}(02-get.*,GET\n){2}$`)
+	expectOutput(t, "report s --format csv-summary", exitOK, `^kind,time,name,test,(.*\n){5}$`)
+	expectOutput(t, "report s --format csv-table", exitOK, `^name,kind,time,test,.*\n(01-set.*Z,SET,.*\n){2}(02-get.*Z,GET,.*\n){2}$`)
 	expectOutput(t, line+" --format json --quiet", exitOK, `(?s)^\{.*-set".*\n\}\n\{.*-get"`)
 	if !rundir.IsFile("s/suite.html") {
 		t.Error("the suite has no page")

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"slotbench/internal/testkit"
+	"slotbench/results/assess"
 )
 
 // A truth is a row of the table: systems with known properties, and what a user must read about them.
@@ -145,7 +146,11 @@ func (s *simulation) checkCells(want string) {
 		if len(cells) == 1 {
 			cells = slices.Repeat(cells, max(1, len(got)))
 		}
-		if !slices.EqualFunc(got, cells, cellMatches) {
+		matches := cellMatches
+		if name == "bounds" {
+			matches = func(got, want string) bool { return slices.Equal(mainBounds(got), mainBounds(want)) }
+		}
+		if !slices.EqualFunc(got, cells, matches) {
 			s.t.Errorf("%s is %q, want %s", name, got, text)
 		}
 	}
@@ -155,7 +160,7 @@ func (s *simulation) checkCells(want string) {
 // for every other column of a command's summary.
 func (s *simulation) checkColumns(command string) {
 	s.t.Helper()
-	wanted := " time= gates="
+	wanted := " time= gates= kind= name= footnotes= load= cpus= clients= measured_at= "
 	for _, truth := range truths {
 		for _, r := range truth.readings {
 			if r.command() == command {
@@ -165,6 +170,9 @@ func (s *simulation) checkColumns(command string) {
 	}
 	columns := s.columns()
 	for name, cells := range columns {
+		if isMinorColumn(name) || strings.Join(cells, "") == "" {
+			continue
+		}
 		if metric, unit, isLow := strings.Cut(name, "_low_"); isLow {
 			for i, low := range cells {
 				value, high := columns[metric+"_"+unit][i], columns[metric+"_high_"+unit][i]
@@ -192,4 +200,21 @@ func cellMatches(got, want string) bool {
 		return number(low) <= number(got) && number(got) <= number(high)
 	}
 	return got == strings.ReplaceAll(want, "+", " ") || math.Abs(number(got)/number(want)-1) <= tolerance
+}
+
+// isMinorColumn reports whether a column is that of a metric which neither the main table nor the figures of the JSON have.
+func isMinorColumn(name string) bool {
+	return slices.ContainsFunc(assess.Metrics, func(m *assess.Metric) bool {
+		return m.Column() == name && m.Place == assess.NoRow && m.Name != "mean"
+	})
+}
+
+// mainBounds returns the entries of a cell of "bounds" in alphabetical order, without those of minor columns.
+func mainBounds(cell string) []string {
+	all := strings.Fields(strings.ReplaceAll(cell, "+", " "))
+	slices.Sort(all)
+	return slices.DeleteFunc(all, func(bound string) bool {
+		column, _, _ := strings.Cut(bound, ":")
+		return isMinorColumn(column)
+	})
 }

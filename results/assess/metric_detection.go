@@ -15,7 +15,7 @@ var detectionResolution = notice.Define("detection_resolution", unlisted)
 func detectionMetrics() []*Metric {
 	return []*Metric{{
 		Name: "detection", Title: "failure detection", Unit: gate.Seconds, Help: "longest time until a primary was declared failed",
-		Place: MainRow, row: "detection", Hidden: true, OnlyColumn: true, Longest: true,
+		Place: MainRow, row: "detection", Hidden: true, Unlisted: true, Longest: true,
 		value: detection, whyNone: because("no primary was declared failed under load"),
 	}}
 }

@@ -14,7 +14,7 @@ import (
 func usedMemoryMetric() *Metric {
 	return &Metric{
 		Name: "memory.used", Title: "used memory", Unit: gate.Bytes, Help: "used_memory of all primaries",
-		Place: MainRow, Hidden: true, OnlyColumn: true, value: usedMemory,
+		Place: MainRow, Hidden: true, Unlisted: true, value: usedMemory,
 		whyNone: because("the record lacks the used_memory of a primary"),
 		shows:   func(r *results.Record) bool { return !r.Target.Launched },
 	}

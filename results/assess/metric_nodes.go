@@ -43,7 +43,7 @@ func (m *Metric) IsByRole() bool { return m.role != nil }
 func nodeMetrics() []*Metric {
 	all := []*Metric{{
 		Name: "busiest.cpu", Title: "CPUs of busiest node", Unit: gate.Ratio, Help: "CPUs that the busiest primary kept busy",
-		Place: MainRow, column: "busiest_cpus", Hidden: true, OnlyColumn: true, value: busiestCPU, meanOfRun: true,
+		Place: MainRow, column: "busiest_cpus", Hidden: true, Unlisted: true, value: busiestCPU, meanOfRun: true,
 		whyNone: func(r *results.Record) string { return cmp.Or(whyPartlyIdle(r), "no node reported its CPU time") },
 		shows:   func(r *results.Record) bool { return len(r.Nodes) > 1 },
 	}}
@@ -80,7 +80,7 @@ func WhyNoRequestsByRole(rec *results.Record) string {
 func (r *role) cpu() *Metric {
 	m := &Metric{
 		Name: "during." + r.name + ".cpu", Title: "CPUs of " + r.title, Unit: gate.Ratio, Help: "CPUs that the busiest such node kept busy",
-		Place: MainRow, column: r.name + "_cpus", Hidden: true, OnlyColumn: true, ofMover: true, role: r,
+		Place: MainRow, column: r.name + "_cpus", Hidden: true, Unlisted: true, ofMover: true, role: r,
 	}
 	if r == othersRole {
 		m.Place = NoRow

@@ -15,7 +15,7 @@ const (
 func sourceMemoryMetric() *Metric {
 	return &Metric{
 		Name: SourceMemory, Title: "peak memory of source", Unit: gate.Bytes, Help: "peak used_memory of a source; a lower bound",
-		Place: MainRow, column: "source_peak_memory_bytes", Hidden: true, OnlyColumn: true, ofMover: true,
+		Place: MainRow, column: "source_peak_memory_bytes", Hidden: true, Unlisted: true, ofMover: true,
 		value:   highestPeak(func(n results.MigrationNode) bool { return n.Source }),
 		whyNone: because("the record has no migration in which the memory of a source was read"),
 	}
@@ -25,7 +25,7 @@ func sourceMemoryMetric() *Metric {
 func anyNodeMemoryMetric() *Metric {
 	return &Metric{
 		Name: AnyNodeMemory, Title: "peak memory of any node", Unit: gate.Bytes, Help: "peak used_memory of any node; a lower bound",
-		Place: MainRow, column: "node_peak_memory_bytes", Hidden: true, OnlyColumn: true, ofMover: true,
+		Place: MainRow, column: "node_peak_memory_bytes", Hidden: true, Unlisted: true, ofMover: true,
 		value:   highestPeak(func(results.MigrationNode) bool { return true }),
 		whyNone: because("the record has no migration in which the memory of a node was read"),
 	}

@@ -29,9 +29,13 @@ func (m *Metric) RowTitle(repeated bool) string {
 	return cmp.Or(m.row, m.Title)
 }
 
-// Column returns the name of the metric's column in CSV.
+// Column returns the name of the metric's column in CSV. It ends with the unit, unless the metric is a count.
 func (m *Metric) Column() string {
-	return cmp.Or(m.column, strings.NewReplacer(".", "_", "-", "_").Replace(m.Name)+"_"+gate.UnitName(m.Unit))
+	name := strings.NewReplacer(".", "_", "-", "_").Replace(m.Name)
+	if m.Unit != gate.Count {
+		name += "_" + gate.UnitName(m.Unit)
+	}
+	return cmp.Or(m.column, name)
 }
 
 // storedOrder is the order in which records and comparisons first stored their figures. It needs no further names.
@@ -42,7 +46,7 @@ var storedOrder = strings.Fields(`throughput capacity achieved-rate p50 p99 p99.
 // Tabled returns the metrics that the table may show.
 func Tabled() []*Metric { return append(lists.Map(storedOrder, Named), Appended()...) }
 
-// Appended returns those of them that came after storedOrder. Every CSV ends with their columns.
+// Appended returns those of them that came after storedOrder.
 func Appended() []*Metric { return lists.Where(Metrics, (*Metric).IsAppended) }
 
 // IsAppended reports whether the metric is one of Appended.

@@ -31,7 +31,7 @@ func CSV(w io.Writer, systems []System) error {
 // operationColumns names the columns of a command after its fields in the run record.
 var operationColumns = &output.Columns{Omit: []string{"_hdr"}}
 
-// fields returns the columns of results/report/columns/operations.txt, and then those of the system.
+// fields returns the columns of the command, and then those of the system.
 func (r row) fields() []human.Field {
 	rec := r.system.Runs[0]
 	counts := assess.Counts(r.system.Runs)
@@ -49,8 +49,7 @@ func (r row) fields() []human.Field {
 	}
 	server := human.Text("product", strings.ToLower(rec.Target.Product)).With("version", version)
 	command := output.Flatten(operationColumns, &r.Operation).Fields()
-	return slices.Concat(run.Fields, command, system.Fields, sent.FirstFields(rec), server.Fields, r.system.Fields,
-		tables.BehindTest(sent.TrailingFields(rec)))
+	return slices.Concat(run.Fields, command, system.Fields, server.Fields, r.system.Fields, sent.Fields(rec))
 }
 
 // bounds names the columns that the table marks with ≥.

@@ -59,7 +59,7 @@ func (c *Comparison) writeBenchmarks(out io.Writer) {
 				}
 				value, ok := m.Value(run.Record)
 				unit, known := benchUnits[m.Unit]
-				if !ok || (m.OnlyColumn && m.Name != c.Primary) || ((!known || m.Hidden) && !m.IsAppended()) {
+				if !ok || (m.Unlisted && m.Name != c.Primary) || ((!known || m.Hidden) && !m.IsAppended()) {
 					continue
 				}
 				fmt.Fprintf(out, "Benchmark%s/%s %d %s %s\n", benchName(c.benchmark(run)), benchName(m.Title),

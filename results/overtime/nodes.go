@@ -244,7 +244,7 @@ func NodesTable(series *results.NodeSeries) *human.Table {
 				{Name: "server_cpus", Value: valueAt(n.CPUs, step)},
 				{Name: "commands_per_s", Value: valueAt(n.CommandsPerSec, step)},
 				{Name: "memory_bytes", Value: valueAt(n.MemoryBytes, step)},
-				{Name: "keys", Value: valueAt(n.Keys, step), Added: true},
+				{Name: "keys", Value: valueAt(n.Keys, step)},
 			})
 		}
 	}

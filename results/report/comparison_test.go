@@ -85,8 +85,8 @@ func TestComparisonGolden(t *testing.T) {
 			path := filepath.Join("testdata", "compare-"+name+form.suffix)
 			if form.format == FormatCSV {
 				testkit.ReadGolden(t, path, out.Bytes())
-				if rows, err := csv.NewReader(&out).ReadAll(); err != nil || len(rows) < 10 {
-					t.Errorf("got %d CSV rows, error %v; want at least 10 rows", len(rows), err)
+				if rows, err := csv.NewReader(&out).ReadAll(); err != nil || len(rows) != 1+len(c.Sides) {
+					t.Errorf("got %d CSV rows, error %v; want a header and one for each side", len(rows), err)
 				}
 				continue // the last digits differ between machines
 			}

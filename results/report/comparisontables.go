@@ -13,21 +13,62 @@ import (
 	"slotbench/results/tables"
 )
 
-// comparisonTables returns the document of a comparison for CSV. It adds the tables that
-// people see turned, with a column for each side.
-func comparisonTables(h *headline) *human.Document {
-	c := h.comparison
+// ComparisonRows returns the main table of a comparison for CSV, with a row for each system in each test.
+func ComparisonRows(c *compare.Comparison) (rows []tables.Row) {
+	for _, test := range c.Tests {
+		for _, row := range ComparisonRows(test) {
+			rows = append(rows, row.With(tables.TestColumn, test.Test))
+		}
+	}
+	if len(c.Tests) > 0 {
+		return rows
+	}
+	if !isMeasured(c) {
+		return lists.Map(c.Unmeasured, func(u compare.Unmeasured) tables.Row {
+			return tables.Row{Heading: tables.WithoutSecret(u.Name), Fields: unmeasuredSummary(c, u)}
+		})
+	}
+	h := comparisonHeadline(c)
+	var fields [][]human.Field
+	for i := range c.Sides {
+		fields = append(fields, h.sideSummary(i))
+	}
+	for _, u := range c.Unmeasured {
+		fields = slices.Insert(fields, max(0, min(u.Index, len(fields))), unmeasuredSummary(c, u))
+	}
+	return h.mainRows(fields)
+}
+
+// comparisonTables returns the document of a comparison for CSV.
+func comparisonTables(c *compare.Comparison) *human.Document {
+	doc := &human.Document{Sections: tables.MainTable(ComparisonRows(c))}
+	for _, t := range otherTables(c) {
+		doc.Sections = append(doc.Sections, human.Section{Table: t})
+	}
+	return doc
+}
+
+// otherTables returns the tables besides the main one. It adds those that people see turned, with
+// a column for each side.
+func otherTables(c *compare.Comparison) []*human.Table {
+	if len(c.Tests) > 0 {
+		return suiteTables(c)
+	}
+	if !isMeasured(c) {
+		return []*human.Table{gate.Section(c.Gates).Table}
+	}
+	h := comparisonHeadline(c)
 	doc := comparisonDocument(c, h, Options{})
-	summary := human.NewTable("").Named(human.Summary)
 	differences := human.NewTable("").Named("differences")
 	for i := range c.Sides {
 		side := &c.Sides[i]
-		summary.Data = append(summary.Data, h.sideSummary(i))
 		for _, d := range c.Differences {
 			differences.PutHidden(human.Text("name", side.Name).With("setting", d.What).With("setting_value", d.Values[i]))
 		}
-		runs := runsTable(side.Records()).Named("runs")
-		runs.Data = lists.Map(runs.Data, func(row []human.Field) []human.Field { return append(human.Text("name", side.Name).Fields, row...) })
+		runs := human.NewTable("").Named("runs")
+		for _, row := range RunRows(side.Records()) {
+			runs.Data = append(runs.Data, row.With("name", side.Name).Summary())
+		}
 		doc.Sections = append(doc.Sections, human.Section{Table: runs})
 		if len(c.Against) > 0 {
 			doc.Sections = append(doc.Sections, singleSideSection(c, side))
@@ -36,28 +77,24 @@ func comparisonTables(h *headline) *human.Document {
 	for _, p := range c.Among {
 		doc.Sections = append(doc.Sections, changesSection(c, &p, c.Side(p.Base), c.Side(p.Other), Options{}))
 	}
-	doc.Sections = append(doc.Sections, human.Section{Table: summary}, human.Section{Table: differences})
+	doc.Sections = append(doc.Sections, human.Section{Table: differences})
 	for _, t := range doc.NamedTables() {
 		for i, row := range t.Data {
 			t.Data[i] = h.withSystem(row)
 		}
 	}
-	for _, u := range c.Unmeasured {
-		summary.Data = slices.Insert(summary.Data, max(0, min(u.Index, len(summary.Data))), unmeasuredSummary(c, u))
-	}
-	doc.Sections = append(doc.Sections, h.sheet())
-	return doc
+	return doc.NamedTables()
 }
 
-// unmeasuredSummary returns the row in csv-summary of a system without a whole run.
+// unmeasuredSummary returns the columns of a system without a whole run.
 func unmeasuredSummary(c *compare.Comparison, u compare.Unmeasured) []human.Field {
 	code := tables.SystemFailed.Code
 	if slices.ContainsFunc(c.Notices, tables.TestMissing.New("").About(u.Name).Same) {
 		code = tables.TestMissing.Code
 	}
-	row := human.Text("name", u.Name).With("system", u.Name).With("workload", c.Workload).With("runs", 0).
+	row := human.Text("kind", "comparison").With("name", u.Name).With("system", u.Name).With("workload", c.Workload).With("runs", 0).
 		With("notices", code).With("failure", u.Reason)
-	return tables.Select(tables.SideColumns, tables.WithGates(row, gate.OfSide(c.Gates, u.Name)).Fields)
+	return tables.WithGates(row, gate.OfSide(c.Gates, u.Name)).Fields
 }
 
 // withSystem gives a row of CSV that has the name of a side the head of that side too.
@@ -68,7 +105,7 @@ func (h *headline) withSystem(row []human.Field) []human.Field {
 		return row
 	}
 	// If the row has that column, it keeps its place and gets this later value.
-	return append(row, human.Field{Name: "system", Value: h.columns[at].head.Whole(), Added: true})
+	return append(row, human.Field{Name: "system", Value: h.columns[at].head.Whole()})
 }
 
 // noticesOfSide returns the notices of a comparison, without those that only concern other sides.
@@ -87,7 +124,7 @@ func noticesOfSide(c *compare.Comparison, side *compare.Summary) notice.List {
 	})
 }
 
-// sideSummary returns the row of a side in csv-summary, with its change against the first.
+// sideSummary returns the columns of a side, with its change against the first.
 func (h *headline) sideSummary(index int) []human.Field {
 	c, own := h.comparison, h.columns[index]
 	side := own.side
@@ -99,14 +136,14 @@ func (h *headline) sideSummary(index int) []human.Field {
 	}
 	build := tables.Build(own.first().Target, own.first().Environment)
 	row := tables.SystemCell("", tables.Origin(own.records...).Time, side.Target, productOf(side), build).
-		With("name", side.Name).With("workload", c.Workload).With("runs", side.Runs).With("metric", c.Primary).
+		With("kind", "comparison").With("name", side.Name).With("workload", c.Workload).With("runs", side.Runs).With("metric", c.Primary).
 		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
 		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("max_us", tables.If(side.MaxUS > 0, side.MaxUS)).
 		With("duration_s", tables.If(side.Seconds > 0, side.Seconds)).With("requests", tables.If(side.Seconds > 0, side.Requests)).
 		With("target_rate_ops_per_s", tables.If(side.RatePerSec > 0, side.RatePerSec)).With("pause_resolution_ms", side.PauseResolution)
 	row = withChange(row, change).With("outcome", change.Outcome).With("verdict", verdictOf(side))
 	row = tables.WithNotices(tables.WithGates(row, gate.OfSide(c.Gates, side.Name)), noticesOfSide(c, side))
-	return own.summaryRow(tables.SideColumns, row)
+	return own.summaryFields(row)
 }
 
 // withChange returns a cell with the ratio of a change and its interval.

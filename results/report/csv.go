@@ -1,30 +1,25 @@
 package report
 
 import (
-	"cmp"
 	"io"
-	"slices"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
 
-	"slotbench/internal/text/gate"
+	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
-	"slotbench/results/compare"
-	"slotbench/results/tables"
+	"slotbench/results/assess"
 )
 
-// CSV writes a header and one line for each record. A column's name is the path
-// of its field in the JSON. The columns depend only on the schema;
-// docs/reference/record-format.md lists them.
-func CSV(w io.Writer, records ...*results.Record) error {
-	lines := [][]string{output.Flatten[results.Record](recordColumns, nil).Names()}
-	for _, rec := range records {
-		lines = append(lines, blankUnknown(rec, "", output.Flatten(recordColumns, rec)).Texts())
-	}
-	return output.WriteCSV(w, lines)
+// recordColumns says how records and their parts become rows of CSV.
+var recordColumns = &output.Columns{
+	Omit: []string{"_hdr"}, // whole histograms
+	First: []reflect.Type{
+		reflect.TypeFor[[]results.Migration](), reflect.TypeFor[[]results.Event](), reflect.TypeFor[[]results.Delivery](),
+	},
 }
 
 // EventsCSV writes a header and one line for each event of the records. Each
@@ -85,16 +80,20 @@ type metricRow struct {
 }
 
 // MetricsCSV writes a line for each figure of the records. Plotting tools and
-// pivot tables need this form. A metric has the same name as its column in CSV.
+// pivot tables need this form. A metric is named by its path in the JSON.
 func MetricsCSV(w io.Writer, records ...*results.Record) error {
 	return linesCSV(w, records, metricRows)
 }
 
 // metricRows returns the numbers of a record in the order of its fields.
 func metricRows(rec *results.Record) (rows []metricRow) {
-	inOrder := *recordColumns
-	inOrder.Order = nil
-	for _, cell := range blankUnknown(rec, "", output.Flatten(&inOrder, rec)) {
+	cells := output.Flatten(recordColumns, rec)
+	for _, m := range assess.Appended() { // they have no field of their own
+		if f := lists.Find(rec.Figures, func(f *results.Figure) bool { return f.Metric == m.Name }); f != nil {
+			cells = append(cells, output.Cell{Name: "figures." + m.Column(), Text: output.Number(f.Value), Numeric: true})
+		}
+	}
+	for _, cell := range blankUnknown(rec, "", cells) {
 		if value, err := strconv.ParseFloat(cell.Text, 64); cell.Numeric && err == nil {
 			rows = append(rows, metricRow{cell.Name, value, unitOf(cell.Name)})
 		}
@@ -131,66 +130,4 @@ func unitOf(path string) string {
 		}
 	}
 	return ""
-}
-
-// comparisonCSV writes a line for each pair and metric. Comparisons with the first side
-// come first. If that is the only side, the columns of the other stay empty.
-func comparisonCSV(w io.Writer, c *compare.Comparison) error {
-	return output.WriteCSV(w, comparisonLines(c))
-}
-
-// comparisonLines returns the header and the rows of comparisonCSV.
-func comparisonLines(c *compare.Comparison) [][]string {
-	lines := [][]string{{"base", "other", "metric", "unit", "primary", "base.runs", "other.runs", "base.center", "other.center",
-		"ratio", "ratio.low", "ratio.high", "p", "p.corrected", "detectable", "power_5", "runs_for_5", "outcome", "note",
-		"base.low", "base.high", "base.product", "base.verdict", "other.low", "other.high", "other.product", "other.verdict",
-		"gate_outcome", "gates", "base.system", "other.system", "base.median_of", "other.median_of"}}
-	heads := map[string]string{}
-	for i, h := range sideHeads(c.Sides) {
-		heads[c.Sides[i].Name] = human.Clean(h.Whole())
-	}
-	add := func(change *compare.Change, base, other *compare.Summary) {
-		_, gates := gate.Columns(gate.OfSide(c.Gates, cmp.Or(other.Name, base.Name)))
-		lines = append(lines, slices.Concat(csvChange(change, base, other), csvSide(base, change.Metric), csvSide(other, change.Metric), gates,
-			[]string{heads[base.Name], heads[other.Name], csvMedianOf(base, change.Metric), csvMedianOf(other, change.Metric)}))
-	}
-	for _, p := range slices.Concat(c.Against, c.Among) {
-		for _, change := range p.Changes {
-			add(&change, c.Side(p.Base), c.Side(p.Other))
-		}
-	}
-	if len(c.Sides) == 1 {
-		for _, f := range listedFigures(c, &c.Sides[0]) {
-			add(&compare.Change{Metric: f.Metric, Primary: f.Metric == c.Primary}, &c.Sides[0], &compare.Summary{})
-		}
-	}
-	return lines
-}
-
-func csvChange(change *compare.Change, base, other *compare.Summary) []string {
-	low, high := tables.Bounds(change.Interval)
-	unit := strings.ReplaceAll(string(metricNamed(change.Metric).Unit), "µ", "u") // spreadsheets often misread µ
-	return []string{human.Clean(base.Name), human.Clean(other.Name), change.Metric, unit, strconv.FormatBool(change.Primary),
-		csvNumber(&base.Runs), csvNumber(tables.If(other.Name != "", other.Runs)),
-		csvNumber(centerOf(base, change.Metric)), csvNumber(centerOf(other, change.Metric)),
-		csvNumber(tables.If(hasRatio(change), change.Ratio)), csvNumber(low), csvNumber(high),
-		csvNumber(change.P), csvNumber(change.Corrected), csvNumber(change.Detectable),
-		csvNumber(change.Power5), csvNumber(change.RunsFor5), change.Outcome, human.Clean(change.Note)}
-}
-
-func csvSide(side *compare.Summary, metric string) []string {
-	low, high := tables.Bounds(orZero(side.Figure(metric)).Interval)
-	return []string{csvNumber(low), csvNumber(high), human.Clean(productOf(side)), verdictOf(side)}
-}
-
-// csvMedianOf returns of how many moves a side's runs took the median, if the metric rests on one.
-func csvMedianOf(side *compare.Summary, metric string) string {
-	return csvNumber(tables.If(strings.HasPrefix(metric, "migration") && side.MedianOfMoves > 0, side.MedianOfMoves))
-}
-
-func csvNumber[N int | float64](x *N) string {
-	if x == nil {
-		return ""
-	}
-	return output.Number(float64(*x))
 }

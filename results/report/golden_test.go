@@ -250,7 +250,7 @@ func TestNoEscapesReachTheTerminal(t *testing.T) {
 // writes values unchanged.
 func TestCSVColumns(t *testing.T) {
 	var out bytes.Buffer
-	if err := CSV(&out, full(), nothing(), interrupted()); err != nil {
+	if err := WriteRuns(&out, FormatCSV, []*results.Record{full(), nothing(), interrupted()}, nil, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	if lines := strings.Count(out.String(), "\n"); lines != 4 {
@@ -270,16 +270,11 @@ func TestCSVColumns(t *testing.T) {
 		return ""
 	}
 	for name, want := range map[string][3]string{
-		"totals.ops_per_sec":             {"20006.39", "0", "20006.39"},
-		"totals.redirects.ask":           {"412", "", "412"},
-		"migrations.0.p99_during_us":     {"", "", ""},
-		"migrations.0.slot_ms.median":    {"3.1", "", "3.1"},
-		"migrations.0.seconds":           {"0.4213", "0", "0.4213"},
-		"pacing.error_us.p50":            {"8.9", "", "8.9"},
-		"started":                        {"2026-01-02T15:04:05Z", "0001-01-01T00:00:00Z", "2026-01-02T15:04:05Z"},
-		"skew.ops.node_max_over_mean":    {"1.0311", "0", "1.0311"},
-		"client.requests_per_cpu_second": {"62202", "", "62202"},
-		"verdict.status":                 {"VALID", "ERRORS", "ERRORS"},
+		"kind":                 {"run", "run", "run"},
+		"time":                 {"2026-01-02T15:04:05Z", "", "2026-01-02T15:04:05Z"},
+		"throughput_ops_per_s": {"20006.39", "", "20006.39"},
+		"migration_s":          {"0.4213", "", "0.4213"},
+		"verdict":              {"VALID", "ERRORS", "ERRORS"},
 	} {
 		for i := range want {
 			if got := cell(i+1, name); got != want[i] {

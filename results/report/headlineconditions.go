@@ -114,7 +114,7 @@ func breakable(trait string) string {
 // optionsRow returns a row with the options in which the systems' clients differ. CSV has columns for them.
 func (h *headline) optionsRow() row {
 	own := sent.Differing(optionTraits, h.firstRuns()...)
-	if len(own) == 0 || h.inSheet {
+	if len(own) == 0 {
 		return row{}
 	}
 	return h.counts("client options", func(c *column) cell {

@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
-	"slotbench/results/tables"
 )
 
 // evictionRows returns the keys that each system evicted in its median run, if any system has evicted some.
@@ -24,7 +23,7 @@ func (h *headline) evictionRows() []row {
 			}
 			each := lists.Map(c.records, inRun)
 			keys := int64(math.Ceil(lists.Median(each)))
-			shown := cell{text: human.Count(keys), values: []human.Field{{Name: name, Value: keys, Added: true, Wave: tables.EvictionWave}}}
+			shown := cell{text: human.Count(keys), values: []human.Field{valueOf(name, keys)}}
 			if most := int64(slices.Max(each)); keys == 0 && most > 0 {
 				shown.text += " to " + human.Count(most)
 			}

@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
-	"slotbench/results/tables"
 )
 
 // nodeCPURow returns the CPUs that some nodes of a cluster kept busy.
@@ -96,5 +95,5 @@ func (c *column) migrationThroughput(index, period int) cell {
 }
 
 func migrationField(index int, suffix string, value float64) human.Field {
-	return human.Field{Name: fmt.Sprintf("migration_%d_%s", index+1, suffix), Value: value, Wave: tables.EachMigrationWave}
+	return human.Field{Name: fmt.Sprintf("migration_%d_%s", index+1, suffix), Value: value}
 }

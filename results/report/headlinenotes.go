@@ -89,8 +89,6 @@ func (h *headline) notesOn(c *column, f assess.Figure) []*footnote {
 	case why.Cause == assess.ByStall && len(h.columns) > 1 && closedLoop(c.first()): // one text for all lengths
 		own = h.note(why.Code, "", "", "too low: the closed loop sent nothing during a stall; measure with --rate")
 		own.quotes = append(own.quotes, why)
-	case why.Code == assess.TailIsLowerBound.Code && h.inSheet: // CSV has released its own code
-		own = h.note(why.Code, "", "", why.Text)
 	case why.Brief != "": // the ≥ in the cell says the rest
 		own = h.note("lower_bound", why.Brief, "", why.Brief)
 		own.quotes = append(own.quotes, why)
@@ -163,7 +161,7 @@ func (h *headline) concerns(n notice.Notice) bool {
 	case assess.ProbeSwung.Code: // the remark on the peak has its range
 		return !h.isOneRun() || !h.columns[0].remarksOnSpread()
 	case assess.TailIsLowerBound.Code: // the bounds that remain have a footnote
-		return h.inSheet || !slices.ContainsFunc(h.columns, func(c *column) bool { return c.figure("p99").HidesBound() })
+		return !slices.ContainsFunc(h.columns, func(c *column) bool { return c.figure("p99").HidesBound() })
 	case tables.SystemFailed.Code:
 		return h.comparison.Side(n.Subject) != nil
 	case tables.MemoryMethodDiffers.Code:

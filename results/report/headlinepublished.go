@@ -54,25 +54,13 @@ func (h *headline) withTail(rows []row) []row {
 			last = at
 		case isAsked:
 			last++
-			rows = slices.Insert(rows, last, h.tailLatency(metric).as(mainRow))
+			rows = slices.Insert(rows, last, h.publishedLatency(metric).as(mainRow))
 		case metric == "max" && !h.withoutPublished:
 			last++
-			rows = slices.Insert(rows, last, h.tailLatency(metric))
+			rows = slices.Insert(rows, last, h.publishedLatency(metric))
 		}
 	}
 	return rows
-}
-
-// tailLatency returns a row of withTail. In CSV, it follows the columns that came before it.
-func (h *headline) tailLatency(metric string) row {
-	r := h.publishedLatency(metric)
-	for _, c := range r.cells {
-		for i := range c.values {
-			c.values[i].Added = true
-			c.values[i].Wave = tables.TailWave
-		}
-	}
-	return r
 }
 
 // isSingle reports whether the table leads the report of one run, which has tables of latencies, nodes and events.

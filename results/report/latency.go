@@ -90,9 +90,7 @@ func phaseHitsCell(rec *results.Record, p results.MeasuredPhase) human.Cell {
 	if rec.Totals.HitRatio == nil {
 		return human.Cell{}
 	}
-	cell := human.OptionalValue("hit_share", p.Totals.HitRatio, human.Percent)
-	cell.Fields[0].Added = true
-	return cell
+	return human.OptionalValue("hit_share", p.Totals.HitRatio, human.Percent)
 }
 
 // phaseIterationCells returns the figures of a phase's iterations. They are blank if the workload has none.

@@ -46,8 +46,8 @@ func migrationTable(m results.Migration, hits string, readBack bool) *human.Tabl
 	}
 	t.Put(human.Shown("moved"), human.Shown(movedText(m)).With("at_s", m.AtSeconds).With("method", m.Strategy).With("from", m.From).With("to", m.To).
 		With("moved_slots", m.Slots).With("moved_keys", tables.If(m.Keys >= 0, m.Keys)).With("moved_bytes", tables.If(m.Bytes >= 0, m.Bytes)).
-		With("migration_s", tables.If(m.Observed.WhyLonger() == "", m.Seconds)).WithAdded("migration_median_of", m.TimedMoves()).
-		WithAdded("bounds", bounds))
+		With("migration_s", tables.If(m.Observed.WhyLonger() == "", m.Seconds)).With("migration_median_of", m.TimedMoves()).
+		With("bounds", bounds))
 	if m.ServerSeconds > 0 {
 		t.Add("servers' time", human.Seconds(m.ServerSeconds)+" in MIGRATE")
 	}

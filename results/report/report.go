@@ -116,7 +116,6 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 			return runDocument(records[0], o)
 		},
 		Exports: []output.Export{
-			{Format: FormatCSV, File: FileCSV, Write: together(CSV)},
 			{Format: FormatEvents, Write: together(EventsCSV)},
 			{Format: FormatNodes, Write: together(NodesCSV)},
 			{Format: FormatOps, Write: func(w io.Writer) error { return runsHeadline(records, paths...).operationsCSV(w) }},

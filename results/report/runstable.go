@@ -9,28 +9,36 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
+	"slotbench/results/heads"
 	"slotbench/results/overtime"
 	"slotbench/results/tables"
 )
 
-// runsTable returns the summary of runs for CSV, with a row for each.
-func runsTable(records []*results.Record) *human.Table {
-	t := human.NewTable("")
-	for _, rec := range records {
+// RunRows returns the main table of runs for CSV, with a row for each. Their paths may tell their names apart.
+func RunRows(records []*results.Record, paths ...string) []tables.Row {
+	if len(records) == 0 {
+		return nil
+	}
+	h := runsHeadline(records, paths...)
+	var fields [][]human.Field
+	for i, rec := range records {
 		totals := rec.Totals
 		assessed := assess.Run(rec)
 		impact := assessed.Impact()
 		row := tables.SystemCell("", rec.Started, rec.Config.Target, tables.Product(rec.Target), tables.Build(rec.Target, rec.Environment)).
+			With("kind", "run").With("name", h.heads[i].String()).With("system", heads.OfRuns(records[i : i+1])[0].Whole()).
 			With("workload", rec.Name).With("runs", 1).With("duration_s", totals.Window()).With("requests", totals.Requests).
-			With("target_rate_ops_per_s", tables.If(hasTargetRate(rec), orZero(rec.Pacing).OfferedPerSec)).
 			With("throughput_ops_per_s", tables.If(totals.Requests > 0 && rec.Verdict.NoClaim == "", totals.OpsPerSec)).
 			With("migration_s", impact.MigrationSeconds).With("pause_ms", impact.PauseMillis).
 			With("downtime_s", impact.DowntimeSeconds).With("lost_writes", impact.LostWrites).
 			With("pause_resolution_ms", assess.PauseResolution(rec)).With("verdict", rec.Verdict.Status).With("failure", rec.Partial)
+		if hasTargetRate(rec) {
+			row = row.With("target_rate_ops_per_s", orZero(rec.Pacing).OfferedPerSec)
+		}
 		row = tables.WithNotices(tables.WithGates(row, rec.Gates), assessed.Notices())
-		t.Data = append(t.Data, runHeadline(rec).columns[0].summaryRow(tables.RunColumns, row))
+		fields = append(fields, h.columns[i].summaryFields(row))
 	}
-	return t
+	return h.mainRows(fields)
 }
 
 // latencyCell returns a percentile of a latency, which is unknown without samples.
@@ -70,7 +78,7 @@ func runsOverview(records []*results.Record, paths []string, width int, room squ
 // runsTables returns a document with the tables of all runs, for CSV. Each row begins
 // with its run.
 func runsTables(records []*results.Record, paths []string) *human.Document {
-	doc := &human.Document{Sections: []human.Section{{Table: runsTable(records).Named(human.Summary)}, runsHeadline(records, paths...).sheet()}}
+	doc := &human.Document{Sections: tables.MainTable(RunRows(records, paths...))}
 	for _, rec := range records {
 		run := human.Cell{}.With("time", rec.Started).With("target", rec.Config.Target).With("labels", tables.Labels(rec.Labels))
 		for _, t := range append(runDocument(rec, Options{}).NamedTables(), overtime.NodesTable(rec.NodeSeries)) {

@@ -10,10 +10,46 @@ import (
 	"slotbench/results/assess"
 	"slotbench/results/sent"
 	"slotbench/results/tables"
+	"slotbench/results/verdict"
 )
 
-// summaryRow returns the row of a system in csv-summary. own has the values that a run and a side of a comparison find differently.
-func (c *column) summaryRow(columns string, own human.Cell) []human.Field {
+// mainRows returns the rows of CSV, given the fields of each head. It adds the headings, the footnotes, and
+// the values that only the table has, such as the conditions in which its systems differ.
+func (h headline) mainRows(fields [][]human.Field) []tables.Row {
+	h.inSheet = true
+	h.verdict = verdict.Verdict{} // a table that stands alone keeps its marks
+	table := h.filled()
+	rows := make([]tables.Row, len(fields))
+	for i := range rows {
+		own := tables.Row{Heading: table.heads[i].String(), Fields: fields[i]}
+		var footnotes []string
+		for _, r := range table.rows {
+			own.Shown = append(own.Shown, lists.Where(r.cells[i].values, hasText)...)
+			own.Fields = append(own.Fields, r.cells[i].values...)
+			footnotes = append(footnotes, r.cells[i].footnoteCodes()...)
+		}
+		rows[i] = own.With("footnotes", strings.Join(footnotes, " "))
+	}
+	return rows
+}
+
+func hasText(f human.Field) bool {
+	text, _ := f.Value.(string)
+	return text != ""
+}
+
+// footnoteCodes returns the footnotes of each value as COLUMN:CODE.
+func (c cell) footnoteCodes() (codes []string) {
+	for _, v := range c.values {
+		for _, f := range c.marks {
+			codes = append(codes, v.Name+":"+string(f.code))
+		}
+	}
+	return codes
+}
+
+// summaryFields returns the columns of a system. own has those that a run and a side of a comparison find differently.
+func (c *column) summaryFields(own human.Cell) []human.Field {
 	rec, counts := c.first(), c.counts
 	reasons := slices.Concat(lists.Map(c.records, func(r *results.Record) []string { return r.Verdict.Codes })...)
 	slices.Sort(reasons)
@@ -29,8 +65,8 @@ func (c *column) summaryRow(columns string, own human.Cell) []human.Field {
 		With("migration_median_of", tables.If(counts.MedianOfMoves > 0, counts.MedianOfMoves)).
 		With("checked_keys", tables.If(counts.CheckedKeys > 0, counts.CheckedKeys)).With("max_during_us", tables.FigureField(c.slowest("during.max")).Value).
 		With("iteration_max_during_us", tables.FigureField(c.slowest("during.iteration.max")).Value)
-	row.Fields = slices.Concat(row.Fields, sent.Fields(rec), tables.JobsFields(c.records))
-	return tables.Select(columns, tables.WithFigures(row, c.summaryFigure, hasMigration(c)).Fields)
+	metrics := tables.MetricFields(c.summaryFigure, hasMigration(c))
+	return slices.Concat(row.Fields, sent.Fields(rec), tables.JobsFields(c.records), metrics)
 }
 
 // summaryFigure returns a figure for the summary, whose throughput is the achieved rate and never the peak.

@@ -36,13 +36,12 @@ func passedExports(rowsOf func(table string) [][]human.Field) []output.Export {
 
 // passedRows returns the rows that all runs have in a table.
 func passedRows(c *compare.Comparison, table string) (rows [][]human.Field) {
-	const wave = 1 // behind the columns that the run's table has gained
 	for i, head := range sideHeads(c.Sides) {
 		side := &c.Sides[i]
 		for run, rec := range side.Records() {
 			var system []human.Field
 			for at, value := range []any{head.Whole(), side.Name, run + 1} {
-				system = append(system, human.Field{Name: systemColumns[at], Value: value, Added: true, Wave: wave})
+				system = append(system, human.Field{Name: systemColumns[at], Value: value})
 			}
 			for _, row := range runRows(rec, table) {
 				rows = append(rows, slices.Concat(row, system))

@@ -26,10 +26,11 @@ func TestAnUnfinishedRunHasNoFalseZeros(t *testing.T) {
 	if _, err := results.Unmarshal(out.Bytes()); err != nil {
 		t.Error(err)
 	}
+	main := func(w io.Writer, runs ...*results.Record) error { return WriteRuns(w, FormatCSV, runs, nil, Options{}) }
 	for _, test := range []struct {
 		write        func(io.Writer, ...*results.Record) error
 		column, want string
-	}{{CSV, "totals.service_us.p99", ""}, {CSV, "totals.errors", "0"}, {NodesCSV, "ops", ""}, {NodesCSV, "slots_start", "0"}} {
+	}{{main, "service_p99_us", ""}, {main, "errors", "0"}, {NodesCSV, "ops", ""}, {NodesCSV, "slots_start", "0"}} {
 		out.Reset()
 		if err := test.write(&out, rec); err != nil {
 			t.Fatal(err)

@@ -2,50 +2,17 @@ package sent
 
 import (
 	"math"
-	"slices"
-	"strings"
 
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/tables"
 )
 
-// Fields returns all columns of a load: tables.LoadColumns, and then those in tables.TrailingColumns.
-func Fields(rec *results.Record) []human.Field {
-	return slices.Concat(FirstFields(rec), TrailingFields(rec))
-}
-
-// FirstFields returns the values of tables.LoadColumns.
-func FirstFields(rec *results.Record) []human.Field {
-	return fieldsOf(rec, strings.Fields(tables.LoadColumns))
-}
-
-// TrailingFields returns the columns of a load that follow those which a CSV had before them.
-func TrailingFields(rec *results.Record) []human.Field {
-	return fieldsOf(rec, tables.TrailingColumns())
-}
-
-// fieldsOf returns those of some columns that belong to a trait.
-func fieldsOf(rec *results.Record, columns []string) (fields []human.Field) {
-	for _, column := range columns {
-		for _, t := range loadTraits {
-			if t.column == column {
-				fields = append(fields, human.Field{Name: column, Value: t.value(rec)})
-			}
-		}
-	}
-	return fields
-}
-
-// SheetFields returns the columns of a load in a tables.Sheet that shows all the given runs.
-// It has the trailing column of an option only if one of them departs from the default.
-func SheetFields(rec *results.Record, all []*results.Record) []human.Field {
-	fields := FirstFields(rec)
+// Fields returns the columns of a load.
+func Fields(rec *results.Record) (fields []human.Field) {
 	for _, t := range loadTraits {
-		isSet := func(run *results.Record) bool { return t.text(run) != "" }
-		isOption := t.part != Workload && slices.Contains(tables.TrailingColumns(), t.column)
-		if isOption && slices.ContainsFunc(all, isSet) {
-			fields = append(fields, human.Field{Name: t.column, Value: t.value(rec), Wave: tables.TrailingLoadWave})
+		if t.column != "" {
+			fields = append(fields, human.Field{Name: t.column, Value: t.value(rec)})
 		}
 	}
 	return fields

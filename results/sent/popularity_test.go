@@ -45,8 +45,5 @@ func TestPopularity(t *testing.T) {
 		if got := lists.ValueOr(allDistributions(rec).(*string), ""); got != test.column {
 			t.Errorf("%s: the column has %q, want %q", name, got, test.column)
 		}
-		if inSheet := SheetFields(rec, []*results.Record{rec}); len(inSheet) != len(FirstFields(rec)) {
-			t.Errorf("%s: csv-table has the columns %v, want only the first ones", name, inSheet)
-		}
 	}
 }

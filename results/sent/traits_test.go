@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/facets"
+	"slotbench/results/tables"
 )
 
 func plainRun() *results.Record {
@@ -93,21 +94,17 @@ func TestColumns(t *testing.T) {
 	waiting.ReachableKeys = new(int64(1))
 	var got strings.Builder
 	err := output.WriteFields(&got, [][]human.Field{Fields(plainRun()), Fields(waiting), Fields(&results.Record{})})
-	const want = `pipeline,keys,value_bytes,mix,wait_time_s,reconnect_every,fill_misses,wait_replicas,driver,popularity
-1,200,64,"75 % GET, 25 % SET",0,0,false,0,wire,uniform
-1,1,64,"75 % GET, 25 % SET",1.25,30,false,0,wire,uniform
+	const want = `mix,keys,popularity,value_bytes,pipeline,wait_time_s,reconnect_every,fill_misses,wait_replicas,driver
+"75 % GET, 25 % SET",200,uniform,64,1,0,0,false,0,wire
+"75 % GET, 25 % SET",1,uniform,64,1,1.25,30,false,0,wire
 ,,,,,,,,,
 `
 	if err != nil || got.String() != want {
 		t.Errorf("%v; got\n%swant\n%s", err, &got, want)
 	}
 	for _, trait := range loadTraits {
-		if trait.column != "" && human.FieldNamed(Fields(waiting), trait.column) == nil {
-			t.Errorf("tables.TrailingColumns lacks %s", trait.column)
+		if trait.column != "" && !slices.Contains(tables.Columns(), trait.column) {
+			t.Errorf("tables.Columns lacks %s", trait.column)
 		}
-	}
-	inSheet := SheetFields(plainRun(), []*results.Record{plainRun(), waiting})
-	if human.FieldNamed(inSheet, "wait_time_s") == nil || human.FieldNamed(inSheet, "driver") != nil {
-		t.Errorf("want only the options that some run has set: %v", inSheet)
 	}
 }

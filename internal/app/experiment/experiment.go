@@ -22,7 +22,7 @@
 // # Adding an experiment
 //
 //  1. A package below this one declares its own rows and tables. Prepare and Measure fill the rows
-//     with a [Table], and store them. The report has Document, CSV (output.WriteRows) and JSON, and
+//     with a [Table], and store them. The report has Document and JSON, and
 //     its Output calls [Output]. The document has an Origin, its Notices, and a table named
 //     human.Summary, whose columns go into docs/reference/reports.md. A [Reader] reads the rows again.
 //  2. A file in cmd/loadgen imitates operate.go: it has the flags, and calls [Run] and p.write. Its

@@ -28,8 +28,6 @@ type Content interface {
 	// Document returns the answer, the charts and the tables, for people. Its first
 	// section is the answer, and one of its tables is named human.Summary.
 	Document() *human.Document
-	// CSV writes the rows.
-	CSV(io.Writer) error
 	// JSON returns the value that is written as JSON.
 	JSON() any
 }
@@ -46,7 +44,6 @@ func Output(c Content, dir string, others ...string) output.Report {
 		Tables:   append([]string{human.Summary}, others...),
 		Document: func(view output.View) *human.Document { return Finish(c.Document(), view, dir) },
 		Exports: []output.Export{
-			{Format: output.CSV, File: report.FileCSV, Write: c.CSV},
 			{Format: output.JSON, Write: func(w io.Writer) error { return json.NewEncoder(w).Encode(c.JSON()) }},
 		},
 	}

@@ -101,7 +101,7 @@ func TestFilesSurviveAFailedExport(t *testing.T) {
 	}
 }
 
-func TestWriteRows(t *testing.T) {
+func TestFlatten(t *testing.T) {
 	type inner struct {
 		Share float64 `json:"share,omitempty"`
 	}
@@ -111,7 +111,9 @@ func TestWriteRows(t *testing.T) {
 		List  []int  `json:"list"`
 	}
 	var out strings.Builder
-	if err := WriteRows(&out, []row{{Name: "=1+1", Inner: &inner{1.0 / 3}}, {Name: "a\nb"}}); err != nil {
+	fields := func(r row) []human.Field { return Flatten(new(Columns), &r).Fields() }
+	rows := [][]human.Field{fields(row{Name: "=1+1", Inner: &inner{1.0 / 3}}), fields(row{Name: "a\nb"})}
+	if err := WriteFields(&out, rows); err != nil {
 		t.Fatal(err)
 	}
 	if want := "name,inner.share\n'=1+1,0.3333333\na b,\n"; out.String() != want {

@@ -3,7 +3,6 @@ package output
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"math"
 	"reflect"
 	"slices"
@@ -15,28 +14,13 @@ import (
 	"slotbench/internal/text/human"
 )
 
-// WriteRows writes structs as CSV, with the names of their JSON fields as the header.
-func WriteRows[Row any](w io.Writer, rows []Row) error {
-	c := new(Columns)
-	lines := [][]string{Flatten[Row](c, nil).Names()}
-	for _, row := range rows {
-		lines = append(lines, Flatten(c, &row).Texts())
-	}
-	return WriteCSV(w, lines)
-}
-
 // Columns lists the exceptions to how a struct becomes a row. By default, each
 // scalar field is a column, named by its path in the JSON. Lists and maps are left
 // out, since their lengths differ between rows, and so are fields that the JSON lacks or
 // that have the tag csv:"-".
 type Columns struct {
-	Omit   []string       // suffixes of the paths to leave out
-	First  []reflect.Type // lists of structs whose first element is included
-	Joined []string       // paths of lists of strings that become one cell
-	// Custom returns, by their paths, the cells of further lists and maps.
-	Custom map[string]func(value any) Cells
-	// Order lists, by the type of the row, the columns that come first, in this order.
-	Order map[reflect.Type][]string
+	Omit  []string       // suffixes of the paths to leave out
+	First []reflect.Type // lists of structs whose first element is included
 }
 
 // Cell is a field of a flattened struct.
@@ -56,14 +40,7 @@ func (row Cells) Texts() []string { return lists.Map(row, func(c Cell) string { 
 
 // Flatten returns the cells of a struct. If v is nil, they are empty.
 func Flatten[T any](c *Columns, v *T) Cells {
-	row := c.object(reflect.ValueOf(v).Elem(), reflect.TypeFor[T](), "")
-	fromEnd := map[string]int{} // negative, so that the other columns follow
-	order := c.Order[reflect.TypeFor[T]()]
-	for i, name := range order {
-		fromEnd[name] = i - len(order)
-	}
-	slices.SortStableFunc(row, func(a, b Cell) int { return fromEnd[a.Name] - fromEnd[b.Name] })
-	return row
+	return c.object(reflect.ValueOf(v).Elem(), reflect.TypeFor[T](), "")
 }
 
 // object returns the fields of a struct. For a nil pointer, v is the zero Value.
@@ -104,13 +81,6 @@ func (c *Columns) field(v reflect.Value, typ reflect.Type, path string) Cells {
 			first = v.Index(0)
 		}
 		return c.object(first, typ.Elem(), path+".0.")
-	case c.Custom[path] != nil:
-		if !v.IsValid() {
-			v = reflect.Zero(typ)
-		}
-		return c.Custom[path](v.Interface())
-	case slices.Contains(c.Joined, path):
-		return cell(v, path, func() string { return strings.Join(v.Interface().([]string), "; ") })
 	case typ.Kind() == reflect.Slice || typ.Kind() == reflect.Map:
 		return nil
 	}

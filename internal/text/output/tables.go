@@ -135,3 +135,16 @@ func fieldText(value any) string {
 	}
 	return scalarText(v)
 }
+
+// FilledColumns returns rows without the columns whose cells are all empty.
+func FilledColumns(rows [][]human.Field) [][]human.Field {
+	filled := map[string]bool{}
+	for _, row := range rows {
+		for _, f := range row {
+			filled[f.Name] = filled[f.Name] || fieldText(f.Value) != ""
+		}
+	}
+	return lists.Map(rows, func(row []human.Field) []human.Field {
+		return lists.Where(row, func(f human.Field) bool { return filled[f.Name] })
+	})
+}

@@ -62,8 +62,7 @@ func TestRowsHaveOnlyTheFieldsOfTheJSON(t *testing.T) {
 		Hidden int `json:"-"`
 		run    *Cell
 	}
-	var out strings.Builder
-	if err := WriteRows(&out, []row{{Keys: 1, Hidden: 2, run: &Cell{}}}); err != nil || out.String() != "keys\n1\n" {
-		t.Errorf("got %q, %v", &out, err)
+	if got := Flatten(new(Columns), &row{Keys: 1, Hidden: 2, run: &Cell{}}).Names(); !slices.Equal(got, []string{"keys"}) {
+		t.Errorf("got the columns %q", got)
 	}
 }

@@ -4,7 +4,6 @@ package calibrate
 
 import (
 	"context"
-	"io"
 	"time"
 
 	"slotbench/internal/app/engine"
@@ -81,16 +80,6 @@ func (r *Report) Output() output.Report { return experiment.Output(r, "", Tables
 
 // Document implements experiment.Content.
 func (r *Report) Document() *human.Document { return document(r.Calibration, r.path) }
-
-// CSV implements experiment.Content. It has a line for each rate at which the floor was measured.
-func (r *Report) CSV(w io.Writer) error {
-	columns := &output.Columns{}
-	lines := [][]string{append(output.Flatten[results.CalibrationFloor](columns, nil).Names(), "ceiling_per_sec")}
-	for _, floor := range r.Calibration.Floors {
-		lines = append(lines, append(output.Flatten(columns, &floor).Texts(), output.Number(r.Calibration.CeilingPerSec)))
-	}
-	return output.WriteCSV(w, lines)
-}
 
 // JSON implements experiment.Content.
 func (r *Report) JSON() any {

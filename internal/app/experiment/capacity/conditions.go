@@ -66,11 +66,3 @@ func placement(rec *results.Record) string {
 	}
 	return tables.Placement(rec)
 }
-
-// furtherFields returns the columns that putCapacity lacks: those of the load and of the
-// verdict, in the order in which they were added.
-func (s *Record) furtherFields() []human.Field {
-	load := lists.Where(sent.Fields(s.asRun()), func(f human.Field) bool { return f.Name != "pipeline" })
-	afterVerdict := slices.IndexFunc(load, func(f human.Field) bool { return f.Name == tables.PopularityColumn })
-	return slices.Insert(load, afterVerdict, s.verdictFields()...)
-}

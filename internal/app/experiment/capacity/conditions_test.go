@@ -16,7 +16,7 @@ func TestEachSystemHasItsLoad(t *testing.T) {
 	r := &Report{Systems: []Record{small, large}, several: true}
 	for format, parts := range map[string][]string{
 		"markdown":    {"Load: 200 keys, 2 clients, pipeline 1\n", "Load of small: values of 100 B\n", "Load of large: values of 900 B, misses are filled\n"},
-		"csv-summary": {",notices,keys,value_bytes,mix,", ",200,100,,0,0,false,", ",200,900,,0,0,true,"},
+		"csv-summary": {",200,,100,,2,0,0,0,false,", ",200,,900,,2,0,0,0,true,"},
 	} {
 		var out strings.Builder
 		if err := r.Output().Write(&out, format, human.Style{}); err != nil {

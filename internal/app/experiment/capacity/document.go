@@ -75,7 +75,8 @@ func (r *Report) document(view output.View) *human.Document {
 	}
 	answer := r.answer(slices.Compact(limited), view)
 	answer.Gap = len(judged.Lead) > 1
-	doc.Sections = []human.Section{r.conditionsSection(), judged, answer, charts, more, r.summarySection()}
+	doc.Sections = []human.Section{r.conditionsSection(), judged, answer, charts, more}
+	doc.Sections = append(doc.Sections, tables.MainTable(r.mainRows())...)
 	var replayed []tables.Replayed
 	var methods []human.Section
 	for i, s := range r.Systems {
@@ -94,15 +95,6 @@ func (r *Report) document(view output.View) *human.Document {
 	doc.Commands = tables.Commands(r.asRuns()...)
 	doc.Notices = notices
 	return doc
-}
-
-// summarySection returns the table of csv-summary.
-func (r *Report) summarySection() human.Section {
-	section := human.Section{Only: human.InCSV, Table: newCapacityTable()}
-	for _, s := range r.Systems {
-		putCapacity(section.Table, s.name(), s.Capacity, s.allNotices(), s.furtherFields()...)
-	}
-	return section
 }
 
 // loadgenDecided reports whether the load generator was late in half of the failed trials or more.

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -47,42 +48,35 @@ func findingLabel(c *results.Capacity, f *results.CapacityFinding) string {
 	return lists.Find(findingsOf(c), func(own *finding) bool { return own.CapacityFinding == f }).name
 }
 
-// newCapacityTable returns the summary of searches, without rows. Its first column names the system.
-func newCapacityTable() *human.Table {
-	return human.NewTable("system", "", "median", "interval", "confidence", "searches", "trials").Texts(1, 3).Named(human.Summary)
+// mainRows returns the rows of CSV: one for each finding of each system.
+func (r *Report) mainRows() (rows []tables.Row) {
+	for i, name := range r.names() {
+		for _, f := range findingsOf(r.Systems[i].Capacity) {
+			rows = append(rows, tables.Row{Heading: name + f.condition(), Fields: r.Systems[i].fields(f)})
+		}
+	}
+	return rows
 }
 
-// putCapacity adds the rows of a system to that table. In CSV, they end with further columns, such as those of its load.
-func putCapacity(t *human.Table, name string, c *results.Capacity, notices notice.List, further ...human.Field) {
-	for _, f := range findingsOf(c) {
-		median := human.Value("capacity_ops_per_s", f.PerSec, human.Rate)
-		if f.PerSec == 0 {
-			median.Text = "never met"
-		} else if f.LimitedBy == results.LimitedByCopies {
-			median.Text = "≥ " + median.Text
-		}
-		cells := []human.Cell{
-			tables.SystemCell(name, c.Started, c.Config.Target, tables.Product(c.Target), tables.Build(c.Target, c.Environment)).With("name", name).With("workload", c.Name).
-				With("connections", c.Config.Connections).With("pipeline", c.Config.Pipeline).With("slo", c.Objective),
-			human.Shown(findingLabel(c, f.CapacityFinding)).With("migrating", f.migrating),
-		}
-		cells = append(cells, tables.CellsIf(len(f.Searches) > 0, median,
-			human.Shown(human.Rate(f.Low)+" … "+human.Rate(f.High)).With("capacity_low_ops_per_s", f.Low).With("capacity_high_ops_per_s", f.High),
-			human.OptionalValue("confidence_share", tables.If(f.BriefPerSec == 0, f.Confidence), human.Percent))...)
-		tried := countTrials(c.Trials, func(t results.CapacityTrial) bool { return t.During == f.migrating })
-		last := human.Shown(human.Count(tried)).With("peak_ops_per_s", tables.If(c.ProbePerSec > 0, peakOf(c))).With("limited_by", f.LimitedBy)
-		last = tables.WithNotices(tables.WithGates(last, f.Gates), notices)
-		for _, field := range further {
-			last = last.WithAdded(field.Name, field.Value)
-		}
-		if share := c.IterationShare; share > 0 {
-			isFound := len(f.Searches) > 0
-			last = last.WithAdded("capacity_iterations_per_s", tables.If(isFound, f.IterationsPerSec)).
-				WithAdded("capacity_low_iterations_per_s", tables.If(isFound, share*f.Low)).
-				WithAdded("capacity_high_iterations_per_s", tables.If(isFound, share*f.High))
-		}
-		t.Put(append(cells, human.Value("searches", len(f.Searches), human.Count), last)...)
+// fields returns the columns of a finding.
+func (s *Record) fields(f finding) []human.Field {
+	c := s.Capacity
+	row := tables.SystemCell("", c.Started, c.Config.Target, tables.Product(c.Target), tables.Build(c.Target, c.Environment)).
+		With("kind", "capacity").With("name", s.name()).With("workload", c.Name).
+		With("connections", c.Config.Connections).With("pipeline", c.Config.Pipeline).
+		With("slo", c.Objective).With("migrating", f.migrating).With("searches", len(f.Searches)).
+		With("peak_ops_per_s", tables.If(c.ProbePerSec > 0, peakOf(c))).With("limited_by", f.LimitedBy)
+	if len(f.Searches) > 0 {
+		row = row.With("capacity_ops_per_s", f.PerSec).
+			With("capacity_low_ops_per_s", f.Low).With("capacity_high_ops_per_s", f.High).
+			With("confidence_share", tables.If(f.BriefPerSec == 0, f.Confidence))
 	}
+	if share := c.IterationShare; share > 0 && len(f.Searches) > 0 {
+		row = row.With("capacity_iterations_per_s", f.IterationsPerSec).
+			With("capacity_low_iterations_per_s", share*f.Low).With("capacity_high_iterations_per_s", share*f.High)
+	}
+	row = tables.WithNotices(tables.WithGates(row, f.Gates), s.allNotices())
+	return slices.Concat(row.Fields, sent.Fields(s.asRun()), s.verdictFields())
 }
 
 // peakOf returns the highest throughput that a system has shown. Requests that come on a schedule

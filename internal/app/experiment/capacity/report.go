@@ -1,9 +1,7 @@
 package capacity
 
 import (
-	"cmp"
 	"errors"
-	"io"
 	"path/filepath"
 	"slices"
 
@@ -75,7 +73,7 @@ func (r *Report) noticesUnder(names []string) notice.List {
 }
 
 // Tables names the tables of the report besides its summary.
-var Tables = []string{"points"}
+var Tables = []string{tables.SheetName, "points"}
 
 // Output implements experiment.Report.
 func (r *Report) Output() output.Report {
@@ -94,24 +92,6 @@ func (r *Report) JSON() any {
 		return several{results.Schema, systems, r.Notices()}
 	}
 	return systems[0]
-}
-
-// CSV implements experiment.Content. It has a line for each trial.
-func (r *Report) CSV(w io.Writer) error {
-	var rows []trialRow
-	for _, s := range r.Systems {
-		for i, trial := range slices.Concat(s.Trials, s.Curve) {
-			finding := &s.Idle
-			if trial.During {
-				finding = cmp.Or(s.During, &results.CapacityFinding{})
-			}
-			rows = append(rows, trialRow{
-				System: s.name(), Curve: i >= len(s.Trials), Trial: trial,
-				SLO: s.Objective, Capacity: tables.If(len(finding.Searches) > 0, finding.PerSec),
-			})
-		}
-	}
-	return output.WriteRows(w, rows)
 }
 
 // keep writes the record, after it has moved an older one aside.
@@ -176,14 +156,4 @@ func countedIterationShare(trials []results.CapacityTrial) float64 {
 		}
 	}
 	return float64(iterations) / float64(max(1, requests))
-}
-
-// trialRow is a trial of a capacity search, with the system that it measured.
-type trialRow struct {
-	System string                `json:"system"`
-	Curve  bool                  `json:"curve"` // made for the curve, not for the search
-	Trial  results.CapacityTrial `json:"trial"`
-
-	SLO      string   `json:"slo"`
-	Capacity *float64 `json:"capacity_ops_per_s"`
 }

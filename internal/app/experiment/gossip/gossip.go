@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
@@ -175,9 +174,6 @@ func (r *Report) Document() *human.Document {
 	subject := tables.Distinct(lists.Map(r.Rows, func(row Row) string { return tables.ProductName(row.How) }))
 	return document(r.Rows, human.Origin{Subject: subject, Time: r.Started, Version: r.Tool})
 }
-
-// CSV implements experiment.Content.
-func (r *Report) CSV(w io.Writer) error { return output.WriteRows(w, r.Rows) }
 
 // JSON implements experiment.Content.
 func (r *Report) JSON() any {

@@ -3,7 +3,6 @@ package migrate
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -58,12 +57,11 @@ func (r *Report) document(view output.View) *human.Document {
 	if len(sizes) > 1 { // single points make no curve
 		doc.Sections = append(doc.Sections, human.Section{Charts: r.bySize("migration time", "migration")})
 		doc.Sections = append(doc.Sections, smaller...)
-		doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: r.clientCharts()})
+		ofClients := slices.Concat(r.bySize("pause", "pause"), r.bySize("p99 in migration", "during.p99"))
+		doc.Sections = append(doc.Sections, human.Section{Only: human.OffTerminal, Title: "What clients saw", Charts: ofClients})
 	}
-	doc.Sections = append(doc.Sections, reasons, human.Section{Only: human.InCSV, Table: r.summary()})
-	if view.Medium == human.InCSV {
-		doc.Sections = append(doc.Sections, r.sheets()...)
-	}
+	doc.Sections = append(doc.Sections, reasons)
+	doc.Sections = append(doc.Sections, tables.MainTable(lists.Map(r.rows, r.mainRow))...)
 	for _, row := range r.rows {
 		doc.Notices.Add(row.Failure()...)
 	}
@@ -91,20 +89,6 @@ func overTime(sizes []sized) human.Section {
 	return all[0]
 }
 
-// sheets returns the tables as CSV. If there are several sizes, each name ends with its size.
-func (r *Report) sheets() (all []human.Section) {
-	for _, size := range r.sizes {
-		rows := output.Rows(size.Output(), tables.SheetName)
-		for _, row := range rows {
-			if name := human.FieldNamed(row, "name"); len(r.sizes) > 1 {
-				name.Value = fmt.Sprint(name.Value, ", ", human.Counted(size.keys, "key"))
-			}
-		}
-		all = append(all, human.Section{Table: &human.Table{Name: tables.SheetName, Data: rows}})
-	}
-	return all
-}
-
 // probeNotes says what the servers got besides the load.
 func probeNotes(records []*results.Record) []human.Line {
 	var probes float64
@@ -119,26 +103,8 @@ func probeNotes(records []*results.Record) []human.Line {
 	return human.Say("Pause probes added up to " + human.Ops(probes) + " to the load.")
 }
 
-func (r *Report) clientCharts() []human.Chart {
-	return slices.Concat(r.bySize("pause", "pause"), r.bySize("p99 in migration", "during.p99"))
-}
-
-// unshownCharts returns the files of the charts that a report of one size leaves out. Scripts may expect them.
-func (r *Report) unshownCharts(name string) (files []output.Export) {
-	if len(r.sizes) > 1 {
-		return nil
-	}
-	for i, chart := range r.clientCharts() {
-		files = append(files, output.Export{File: fmt.Sprintf("%s-%d.svg", name, i+1), Write: func(w io.Writer) error {
-			_, err := io.WriteString(w, plot.File(chart))
-			return err
-		}})
-	}
-	return files
-}
-
 // bySize returns the chart of the tables' cells for a metric against the number of keys, or none if no
-// system has it for two sizes, or for the only one.
+// system has it for two sizes.
 func (r *Report) bySize(title, metric string) []human.Chart {
 	chart := plot.Curves{
 		Title: title, Description: title + " by the number of keys; the table holds the same numbers.", Doubt: "a bound, or not VALID",
@@ -147,14 +113,14 @@ func (r *Report) bySize(title, metric string) []human.Chart {
 	}
 	var sides []string // of the lines
 	for _, size := range slices.SortedStableFunc(slices.Values(r.sizes), func(a, b sized) int { return cmp.Compare(a.keys, b.keys) }) {
-		for i, row := range output.Rows(size.Output(), tables.SheetName) {
+		for i, row := range size.Rows() {
 			side := size.Comparison.Side(size.Sides[i].Name)
 			if side == nil || !side.Assessed(metric).IsShown() {
 				continue
 			}
 			if !slices.Contains(sides, side.Name) {
 				sides = append(sides, side.Name)
-				chart.Lines = append(chart.Lines, plot.Line{Name: fmt.Sprint(human.FieldNamed(row, "name").Value)})
+				chart.Lines = append(chart.Lines, plot.Line{Name: row.Heading})
 			}
 			f, line := side.Assessed(metric), &chart.Lines[slices.Index(sides, side.Name)]
 			line.Points = append(line.Points, plot.Point{
@@ -163,7 +129,7 @@ func (r *Report) bySize(title, metric string) []human.Chart {
 			})
 		}
 	}
-	if !slices.ContainsFunc(chart.Lines, func(l plot.Line) bool { return len(l.Points) >= min(2, len(r.sizes)) }) {
+	if !slices.ContainsFunc(chart.Lines, func(l plot.Line) bool { return len(l.Points) >= 2 }) {
 		return nil
 	}
 	return []human.Chart{chart}

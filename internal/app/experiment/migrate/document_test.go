@@ -60,8 +60,8 @@ func TestOneSystemAndSizeGetOneTableAndNoChart(t *testing.T) {
 	if !strings.Contains(out.String(), "Verdict: VALID\n migration time ") || strings.Contains(out.String(), "\n verdict ") {
 		t.Errorf("want the migration time right below the only verdict:\n%s", &out)
 	}
-	if files, _ := r.Output().Files(); !slices.ContainsFunc(files, func(f output.File) bool { return f.Name == "report-1.svg" }) {
-		t.Error("the folder lacks report-1.svg, which earlier releases wrote")
+	if files, _ := r.Output().Files(); slices.ContainsFunc(files, func(f output.File) bool { return f.Name == "report-1.svg" }) {
+		t.Error("the folder has report-1.svg, which no report shows")
 	}
 	for _, s := range r.Document().Sections {
 		if len(s.Charts) > 0 {

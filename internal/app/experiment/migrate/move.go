@@ -108,7 +108,7 @@ func (r *moveCost) fill(records []*results.Record, figure func(metric string) as
 	r.DuringLowerBounds = moves[0].DuringLowerBounds
 }
 
-// Move is a moveCost with what else its runs know. The row itself must stay comparable.
+// Move is a moveCost with what else its runs know.
 type Move struct {
 	moveCost
 	Started time.Time   `json:"started,omitzero"`
@@ -134,35 +134,19 @@ func (m *Move) Failure() notice.List {
 	return tables.Failure(fmt.Sprintf("%s, %s, %s", m.Target, m.Strategy, human.Counted(m.Keys, "key")), m.Error)
 }
 
-// moveTable returns a table with a row for each move.
-func moveTable(moves []Move) *human.Table {
-	t := human.NewTable("target", "strategy", "keys", "moved", "time", "MB/s", "pause", "p99 before", "during", "after",
-		"MOVED", "ASK", "TRYAGAIN", "errors", "lost", "verdict").Texts(1, 15)
-	for _, m := range moves {
-		verdict := tables.WithNotices(human.Text("verdict", m.Verdict), notice.Merge(m.Failure(), m.Notices))
-		if !m.moved() {
-			verdict.Text = "FAILED"
-		}
-		cells := []human.Cell{tables.SystemCell(m.Target, m.Started, m.Target, m.Product, m.build), human.Text("method", m.Strategy), human.Value("keys", m.Keys, human.Count)}
-		t.Put(slices.Concat(cells, m.figureCells(), []human.Cell{verdict})...)
-	}
-	return t
-}
-
-func (m *Move) figureCells() []human.Cell {
-	pause := human.OptionalValue("pause_ms", m.PauseMillis, func(ms float64) string { return tables.Pause(ms, m.Resolution) })
-	during := tables.DuringCell(m.P99DuringUS, m.duringAtLeast || (m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS)))
-	if m.P99DuringUS == nil {
-		during.Text = "too short"
-	}
-	return tables.CellsIf(m.moved(), human.OptionalValue("moved_bytes", tables.If(m.Bytes > 0, m.Bytes), human.Bytes),
-		human.Value("migration_s", m.Seconds, human.Seconds),
-		human.Shown(human.Significant(m.MBPerSec, 3)), pause.With("pause_resolution_ms", tables.If(m.PauseMillis != nil, m.Resolution)),
-		human.OptionalValue("p99_before_us", m.P99BeforeUS, human.Micros), during,
-		human.OptionalValue("p99_after_us", m.P99AfterUS, human.Micros),
-		human.Value("moved_replies", m.Moved, human.Count), human.Value("ask_replies", m.Ask, human.Count),
-		human.Value("tryagain_replies", m.TryAgain, human.Count), human.Value("errors", m.Errors, human.Count),
-		human.Value("lost_writes", m.Lost, human.Count).With("duplicated_keys", m.Doubled))
+// fields returns the move's own columns of CSV. Those of its comparison follow them.
+func (m *Move) fields() []human.Field {
+	row := tables.SystemCell("", m.Started, m.Target, m.Product, m.build).With("kind", "migrate").
+		With("method", m.Strategy).With("keys", m.Keys).With("verdict", m.Verdict).With("failure", m.Error)
+	row = tables.WithNotices(row, notice.Merge(m.Failure(), m.Notices))
+	isLowerBound := m.duringAtLeast || (m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS))
+	figures := tables.DuringCell(m.P99DuringUS, isLowerBound).
+		With("p99_before_us", m.P99BeforeUS).With("p99_after_us", m.P99AfterUS).
+		With("moved_bytes", tables.If(m.Bytes > 0, m.Bytes)).With("migration_s", m.Seconds).
+		With("pause_ms", m.PauseMillis).With("pause_resolution_ms", tables.If(m.PauseMillis != nil, m.Resolution)).
+		With("moved_replies", m.Moved).With("ask_replies", m.Ask).With("tryagain_replies", m.TryAgain).
+		With("errors", m.Errors).With("lost_writes", m.Lost).With("duplicated_keys", m.Doubled)
+	return slices.Concat(row.Fields, tables.CellsIf(m.moved(), figures)[0].Fields)
 }
 
 // moved reports whether the run got far enough to have results.

@@ -88,7 +88,6 @@ func (r *Report) Output() output.Report {
 	}
 	out := experiment.Output(r, r.dir, tables.SheetName)
 	out.Document = func(view output.View) *human.Document { return experiment.Finish(r.document(view), view, r.dir) }
-	out.Exports = append(out.Exports, r.unshownCharts(out.Name)...)
 	return out
 }
 

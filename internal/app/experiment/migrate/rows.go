@@ -3,8 +3,7 @@ package migrate
 import (
 	"cmp"
 	"fmt"
-	"io"
-	"reflect"
+	"slices"
 	"strings"
 
 	"slotbench/internal/app/experiment/versus"
@@ -18,21 +17,15 @@ import (
 	"slotbench/results/tables"
 )
 
-// row is a column of the table, for CSV and JSON: the released fields, and then the table's others.
+// row is a system at one size, for CSV and JSON.
 type row struct {
 	Move
-	others []human.Field // from the summary of the comparison
+	compared tables.Row // in the comparison of that size; without Fields if there is none
 }
-
-// tableColumns holds the columns of a comparison's summary that belong to the table of a move. Only append.
-const tableColumns = `runs throughput_ops_per_s throughput_low_ops_per_s throughput_high_ops_per_s migration_s change_ratio change_low_ratio
-	change_high_ratio outcome gate_outcome gates p99_during_us moved_slots moved_keys skew_ratio lost_writes bounds pause_ms nodes replicas
-	moved_bytes checked_keys p50_outside_us p99_outside_us migration_median_of migration_bytes_per_s redirects_moved redirects_ask
-	redirects_tryagain throughput_outside_ops_per_s throughput_during_ops_per_s max_during_us skew_after_ratio pipeline mix`
 
 // rowsOf returns a row for each side of a comparison.
 func rowsOf(size shape, compared *versus.Report) []row {
-	summaries := output.Rows(compared.Output(), human.Summary)
+	summaries := compared.Rows()
 	rows := make([]row, len(compared.Sides))
 	for i, side := range compared.Sides {
 		r := &rows[i]
@@ -57,8 +50,9 @@ func rowsOf(size shape, compared *versus.Report) []row {
 			r.Error = side.Failure
 		}
 		r.Notices = notice.Merge(r.Failure(), r.Notices)
+		r.compared.Heading = tables.WithoutSecret(side.Name)
 		if summaries != nil {
-			r.others = tables.Select(tableColumns, summaries[i])
+			r.compared = summaries[i]
 		}
 	}
 	return rows
@@ -82,44 +76,33 @@ func systemOf(rec *results.Record) string {
 	return strings.Join(append([]string{rec.Config.Target}, tables.WithoutSecrets(rec.Config.SystemFlags)...), " ")
 }
 
-// besides returns the row's other fields, without those that a format has already.
-func (r row) besides(own []human.Field) []human.Field {
-	return lists.Where(r.others, func(f human.Field) bool { return human.FieldNamed(own, f.Name) == nil })
-}
-
-// fields returns the released columns of the detailed CSV, which are named after the JSON.
-func (r row) fields() []human.Field {
-	return output.Flatten(new(output.Columns), &r.moveCost).Fields()
-}
-
-// object returns a struct for JSON that embeds the Move, and has a member for each other field.
+// object returns the row for JSON: the Move, and the columns of its comparison that the Move lacks.
 func (r row) object() any {
-	members := []reflect.StructField{{Name: "Move", Type: reflect.TypeOf(r.Move), Anonymous: true}}
-	values := []reflect.Value{reflect.ValueOf(r.Move)}
-	for _, f := range r.besides(r.fields()) {
-		members = append(members, reflect.StructField{Name: strings.ToUpper(f.Name), Type: reflect.TypeFor[any](), Tag: reflect.StructTag(`json:"` + f.Name + `"`)})
-		values = append(values, reflect.ValueOf(&f.Value))
+	own := append(output.Flatten(new(output.Columns), &r.moveCost).Names(), "notices", "kind", "time")
+	others := map[string]any{}
+	for _, f := range r.compared.Summary() {
+		if !slices.Contains(own, f.Name) {
+			others[f.Name] = f.Value
+		}
 	}
-	object := reflect.New(reflect.StructOf(members)).Elem()
-	for i, value := range values {
-		object.Field(i).Set(value)
-	}
-	return object.Interface()
+	return struct {
+		Move
+		Others map[string]any `json:",embed"`
+	}{r.Move, others}
 }
 
 // JSON implements experiment.Content.
 func (r *Report) JSON() any { return lists.Map(r.rows, row.object) }
 
-// CSV implements experiment.Content.
-func (r *Report) CSV(w io.Writer) error {
-	return output.WriteFields(w, lists.Map(r.rows, func(r row) []human.Field { return append(r.fields(), r.besides(r.fields())...) }))
-}
-
-// summary returns the table of csv-summary.
-func (r *Report) summary() *human.Table {
-	t := moveTable(lists.Map(r.rows, func(row row) Move { return row.Move })).Named(human.Summary)
-	for i, fields := range t.Data {
-		t.Data[i] = append(fields, r.rows[i].besides(fields)...)
+// mainRow returns a row for CSV. If there are several sizes, its heading ends with its size.
+func (r *Report) mainRow(own row) tables.Row {
+	main := own.compared
+	if keys := human.FieldNamed(main.Fields, "keys"); keys != nil { // csv-table has those of the whole load
+		main.Shown = append(slices.Clip(main.Shown), *keys)
 	}
-	return t
+	main.Fields = slices.Concat(own.fields(), main.Fields)
+	if len(r.sizes) > 1 {
+		main.Heading += ", " + human.Counted(own.Keys, "key")
+	}
+	return main
 }

@@ -1,10 +1,12 @@
 package newmetric_test
 
 import (
+	"encoding/csv"
 	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -93,18 +95,22 @@ func TestEveryReportHasIt(t *testing.T) {
 		"capacity":   searched(newRun(737)),
 	} {
 		checkConditions(t, name, r)
+		var rows strings.Builder
+		check(t, r.Write(&rows, output.CSV, human.Style{}))
+		if !strings.HasPrefix(rows.String(), strings.Join(tables.Columns(), ",")+"\n"+name+",") {
+			t.Errorf("%s has a header of its own, or another kind:\n%s", name, &rows)
+		}
 		if name == "capacity" { // its result is a rate: it keeps no run that could have the metric
 			continue
 		}
 		for _, format := range output.WithTables(tables.SheetName) {
+			if strings.HasPrefix(format, output.CSV) {
+				checkColumn(t, name, r, format)
+				continue
+			}
 			want := `(?s)novelty of the run.*\b737\b`
-			switch {
-			case format == output.JSON, format == output.CSV && name == "comparison": // that has a line for each metric
+			if format == output.JSON {
 				want = `novelty[^}]*\b737\b`
-			case format == "csv-table":
-				want = `^.*,driver,novelty_count\n.*,rare-library,737\n` // a new column moves no released one
-			case strings.HasPrefix(format, output.CSV):
-				want = `^.*novelty_count\n.*,737\n`
 			}
 			var out strings.Builder
 			check(t, r.Write(&out, format, human.Style{}))
@@ -115,16 +121,14 @@ func TestEveryReportHasIt(t *testing.T) {
 	}
 }
 
-func TestItFollowsTheTestOfASuite(t *testing.T) {
-	sides := []compare.Side{{Name: "a", Runs: []compare.Run{{Path: "a", Record: newRun(737)}}}}
-	suite, err := compare.Suite([]compare.Test{{Name: "SET", Sides: sides}, {Name: "GET", Sides: sides}}, compare.Options{})
+// checkColumn checks that the first row of a CSV has the new metric.
+func checkColumn(t *testing.T, name string, r output.Report, format string) {
+	var out strings.Builder
+	check(t, r.Write(&out, format, human.Style{}))
+	lines, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
 	check(t, err)
-	for _, format := range []string{output.CSVSummary, "csv-runs", "csv-table"} {
-		var out strings.Builder
-		check(t, report.Comparison(&out, format, suite, report.Options{}))
-		if !regexp.MustCompile(`^.*,test,.*novelty_count\n`).MatchString(out.String()) {
-			t.Errorf("the new metric moves the column test of %s:\n%s", format, &out)
-		}
+	if at := slices.Index(lines[0], "novelty"); at < 0 || lines[1][at] != "737" {
+		t.Errorf("%s as %s lacks the new metric:\n%s", name, format, &out)
 	}
 }
 

@@ -1,7 +1,6 @@
 package operate
 
 import (
-	"io"
 	"path/filepath"
 
 	"slotbench/internal/app/experiment"
@@ -36,9 +35,6 @@ func (r *Report) Output() output.Report {
 	}
 	return out
 }
-
-// CSV implements experiment.Content. It has a line for each task.
-func (r *Report) CSV(w io.Writer) error { return output.WriteRows(w, r.Costs.Tasks) }
 
 // JSON implements experiment.Content.
 func (r *Report) JSON() any {

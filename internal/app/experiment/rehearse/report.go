@@ -3,7 +3,6 @@ package rehearse
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -143,15 +142,15 @@ type Method struct {
 	Error      string `json:"error"`
 
 	BigKeys  []BigKey `json:"big_keys"`
-	Timeline Timeline `json:"timeline" csv:"-"`
+	Timeline Timeline `json:"timeline"`
 
 	// PauseMillis is PauseSeconds in the unit of the other commands. Only Report.JSON sets it.
-	PauseMillis *float64 `json:"pause_ms,omitempty" csv:"-"`
+	PauseMillis *float64 `json:"pause_ms,omitempty"`
 	// The range of the real pause. Only Report.JSON sets it.
-	PauseLow  float64 `json:"longest_pause_low_seconds,omitempty" csv:"-"`
-	PauseHigh float64 `json:"longest_pause_high_seconds,omitempty" csv:"-"`
+	PauseLow  float64 `json:"longest_pause_low_seconds,omitempty"`
+	PauseHigh float64 `json:"longest_pause_high_seconds,omitempty"`
 
-	LongestOpen *openslot.Estimate `json:"longest_open_slot,omitempty" csv:"-"` // only key by key
+	LongestOpen *openslot.Estimate `json:"longest_open_slot,omitempty"` // only key by key
 
 	run *results.Record // nil in a report that was read from a file
 }
@@ -189,27 +188,6 @@ var Tables = []string{"times", "keys", "nodes", gate.TableName}
 
 // Output implements experiment.Report.
 func (r *Report) Output() output.Report { return experiment.Output(r, r.dir, Tables...) }
-
-// CSV implements experiment.Content. It has a row for each method.
-func (r *Report) CSV(w io.Writer) error {
-	type resharding struct {
-		From       int   `json:"from"`
-		To         int   `json:"to"`
-		MovedSlots int   `json:"moved_slots"`
-		MovedKeys  int64 `json:"moved_keys"`
-		MovedBytes int64 `json:"moved_bytes"`
-		Doubts     int   `json:"doubts"`
-	}
-	columns := &output.Columns{}
-	shared := output.Flatten(columns, &resharding{r.From, r.To, r.MovedSlots, r.MovedKeys, r.MovedBytes, len(r.Doubts)})
-	gateNames, _ := gate.Columns(nil)
-	lines := [][]string{slices.Concat(shared.Names(), output.Flatten[Method](columns, nil).Names(), gateNames)}
-	for _, m := range r.Methods {
-		_, gates := gate.Columns(r.gatesOf(&m))
-		lines = append(lines, slices.Concat(shared.Texts(), output.Flatten(columns, &m).Texts(), gates))
-	}
-	return output.WriteCSV(w, lines)
-}
 
 // JSON implements experiment.Content.
 func (r *Report) JSON() any {

@@ -50,12 +50,13 @@ func (r *Result) Document() *human.Document {
 	for _, metric := range lists.Where(r.others(), isOccasional) {
 		others = append(others, r.chart(metric))
 	}
-	doc.Sections = append(doc.Sections, bycommand.Iterations(r.systems(r.nameOf)), bycommand.Outcomes(r.systems(r.nameOf)), r.sheet(),
+	doc.Sections = append(doc.Sections, bycommand.Iterations(r.systems(r.nameOf)), bycommand.Outcomes(r.systems(r.nameOf)),
 		human.Section{Only: human.OffTerminal, Title: "Other metrics", Charts: others},
 		overtime.Systems(lists.Map(r.points(), func(p Point) overtime.System { return overtime.System{Name: r.nameOf(p), Runs: p.runs} })),
 		details,
 		human.Section{Title: "How it was measured", Notes: lists.Map(r.notes(), human.Item)},
 		human.Section{Only: human.OnTerminal, Role: human.Detail, Notes: human.Say(r.sharedLoad())})
+	doc.Sections = append(doc.Sections, tables.MainTable(lists.Map(r.points(), r.mainRow))...)
 	return doc
 }
 
@@ -228,7 +229,7 @@ func (r *Result) section(c *Curve) human.Section {
 		efficiencyHead = "skew limit"
 	}
 	t := human.NewTable(r.Varied[0].Name, r.Metric, "±", "step", efficiencyHead, "against", "CPUs used", beside, "verdict").
-		Numbers(0).Texts(8).Named(human.Summary)
+		Numbers(0).Texts(8)
 	s := human.Section{Title: c.Name}
 	for i, p := range c.Points {
 		efficiency := r.efficiencyCell(c, i)
@@ -240,7 +241,6 @@ func (r *Result) section(c *Curve) human.Section {
 		}
 		t.Add(r.Varied[0].label(p.Value), p.figure(r.Metric).String(), p.Figures[r.Metric].spread(), p.Step.factor(), efficiency, p.Against.factor(),
 			p.text(cpusUsed), p.text(beside), p.verdictText())
-		t.Data = append(t.Data, r.summaryRow(&p))
 	}
 	s.Table = t.WithoutEmpty()
 	products := slices.Compact(lists.Map(c.where(func(p *Point) bool { return p.Failure == "" }), func(p *Point) string { return p.Product }))

@@ -22,12 +22,10 @@ func TestOtherRowsAppearWhereTheyDiffer(t *testing.T) {
 	for _, rates := range [][][]float64{{{5, 5}}, {{5, 5}, {5, 5}}} {
 		for _, hits := range [][]float64{{0.08, 1}, {0, 1}, {0.5, 0.5}} {
 			r := planted{"total-memory=4mb,64mb", rates, 0, 5, func(point int, r *results.Record) { r.Totals.HitRatio = &hits[point%2] }}.analyse(t, 1)
-			for format, want := range map[string]string{"table": "hit ratio", "csv-table": ",footnotes,hit_share,"} {
-				if text := printed(t, r, format); strings.Contains(text, want) != (hits[0] != hits[1]) {
-					t.Errorf("hit ratios of %v give:\n%s", hits, text)
-				}
+			if text := printed(t, r, "table"); strings.Contains(text, "hit ratio") != (hits[0] != hits[1]) {
+				t.Errorf("hit ratios of %v give:\n%s", hits, text)
 			}
-			for format, want := range map[string]string{"json": `"hits"`, "csv": ",hit_share,", "csv-summary": ",hit_share,"} {
+			for format, want := range map[string]string{"json": `"hits"`, "csv": ",hit_share,", "csv-table": ",hit_share,"} {
 				if !strings.Contains(printed(t, r, format), want) {
 					t.Errorf("%s lacks %s", format, want)
 				}

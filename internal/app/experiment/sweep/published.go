@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"io"
 	"slices"
-	"strings"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results/assess"
 	"slotbench/results/bycommand"
-	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
 
@@ -75,28 +73,6 @@ func (r *Result) publishedText(p *Point, metric string, marks *footnotes) string
 
 func (p *Point) hasTooFew(metric string) bool {
 	return assess.Named(metric).WhyTooFew(p.runs, true) != ""
-}
-
-// supplement adds the published metrics and the load to the table as CSV.
-func (r *Result) supplement(sheet tables.Sheet) {
-	points := r.points()
-	for _, metric := range assess.Published {
-		for i, p := range points {
-			f, doubt := p.inCell(metric, false)
-			if doubt == "" && p.hasTooFew(metric) {
-				doubt = tables.FewSamples
-			}
-			if f.Known {
-				sheet.Supplement(i, tables.FigureField(f), strings.Fields(doubt)...)
-			}
-		}
-	}
-	runs := runsOf(points)
-	for i, p := range points {
-		for _, field := range sent.SheetFields(p.load(), runs) {
-			sheet.Supplement(i, field)
-		}
-	}
 }
 
 // systems returns the points for the rows by command.

@@ -5,11 +5,10 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
-	"strconv"
+	"strings"
 
 	"slotbench/internal/app"
 	"slotbench/internal/app/experiment"
-	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
@@ -71,71 +70,59 @@ func (r *Result) JSON() any {
 	return &whole
 }
 
-// CSV implements experiment.Content. It has a line for each point.
-func (r *Result) CSV(w io.Writer) error {
-	return output.WriteFields(w, lists.Map(r.points(), r.csvRow))
-}
-
-func (r *Result) csvRow(p Point) []human.Field {
-	row := human.Text("system", p.curve.System)
-	for i, s := range r.Varied {
-		row = row.With(s.Name, r.valuesOf(&p)[i])
-	}
-	row = row.With("product", p.Product).With("runs", len(p.Runs)).With("verdict", p.Verdict).With("limited_by", p.LimitedBy)
-	for _, m := range r.metrics() {
-		row.Fields = append(row.Fields, p.estimate(m.Name).fields(m.Name)...)
-	}
-	row.Fields = slices.Concat(row.Fields, p.Step.fields("step"), p.Efficiency.fields("efficiency"), p.Against.fields("against"))
-	var others []human.Field
-	for _, m := range allMetrics() {
-		if !slices.Contains([]string{throughput, p50, p99, skew}, m.Name) {
-			others = append(others, human.Field{Name: m.Column(), Value: numberCell(p.estimate(m.Name).number()), Bound: p.figure(m.Name).Bound()})
-		}
-	}
-	row = row.With("bounds", tables.BoundsOf(slices.Concat(row.Fields, others))).
-		With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
-		With("slot_skew", numberCell(p.estimate(skew).number())).With("ceiling", numberCell(p.Ceiling)).
-		With("ceiling_efficiency", numberCell(p.CeilingEfficiency)).With("stopped_by", p.curve.StoppedBy)
-	notVaried := func(f human.Field) bool {
-		return !slices.ContainsFunc(r.Varied, func(s Setting) bool { return s.Name == f.Name })
-	}
-	appended := len(others) - len(assess.Appended())
-	last := tables.Pick(tables.LoadColumns, slices.Concat(sent.Fields(p.load()), tables.JobsFields(p.runs), others[appended:]))
-	return slices.Concat(row.Fields, others[:appended], lists.Where(last, notVaried))
-}
-
-// summaryColumns holds the columns of csv-summary. Only append.
-const summaryColumns = `time target product version name workload setting setting_value second_setting second_value throughput_ops_per_s
-	throughput_low_ops_per_s throughput_high_ops_per_s p50_us p99_us p99_low_us p99_high_us metric unit value step_ratio change_ratio limited_by
-	verdict notices skew_ratio bounds connections migration_s p99_outside_us efficiency_ratio server_cpus migration_median_of
-	migration_bytes_per_s redirects_moved redirects_ask redirects_tryagain ceiling_ops_per_s ceiling_efficiency_ratio stopped_by
-	seeds errors_share hit_share cpu_per_op_us memory_bytes pause_ms p50_outside_us p99_during_us max_during_us downtime_s lost_writes
-	throughput_outside_ops_per_s throughput_during_ops_per_s skew_after_ratio thread_skew_ratio ops_per_cpu_s p99_delivery_us p99_undisturbed_us
-	mean_us p999_us ` + tables.LoadColumns
-
-// columnBeforeThird is the column that those of the third setting follow, so that no new metric moves them.
-const columnBeforeThird = "memory_used_bytes"
-
-// summaryRow returns the row of a point in csv-summary.
-func (r *Result) summaryRow(p *Point) []human.Field {
+// mainRow returns the row of a point in CSV.
+func (r *Result) mainRow(p Point) tables.Row {
 	throughputLow, throughputHigh := tables.Bounds(p.Figures[throughput].Interval)
 	p99Low, p99High := tables.Bounds(p.Figures[p99].Interval)
 	sample := cmp.Or(p.sample, &results.Record{})
-	row := tables.SystemCell("", r.Started, p.target, p.Product, tables.Build(sample.Target, sample.Environment)).With("name", p.curve.System).With("workload", r.Workload).
+	row := tables.SystemCell("", r.Started, p.target, p.Product, tables.Build(sample.Target, sample.Environment)).
+		With("kind", "sweep").With("name", p.curve.System).With("workload", r.Workload).
+		With("runs", len(p.Runs)).With("failure", p.Failure).With("footnotes", r.footnoteCodes(&p)).
 		With("metric", r.Metric).With("unit", gate.UnitName(r.metric.Unit)).
 		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
 		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("limited_by", p.LimitedBy).With("verdict", p.Verdict).
 		With("step_ratio", p.Step.number()).With("change_ratio", p.Against.number()).With("efficiency_ratio", p.Efficiency.number()).
 		With("connections", tables.If(p.Connections > 0, p.Connections)).With("migration_median_of", tables.If(p.MedianOfMoves > 0, p.MedianOfMoves)).
 		With("ceiling_ops_per_s", p.Ceiling).With("ceiling_efficiency_ratio", p.CeilingEfficiency).With("stopped_by", p.curve.StoppedBy).
-		With("seeds", tables.If(p.Seeds > 0, p.Seeds)).With("errors_share", p.estimate(errorShare).number())
-	row.Fields = append(row.Fields, r.settingFields(p)...)
-	row = tables.WithFigures(tables.WithNotices(row, r.allNotices()), p.figure, migrated(*p))
-	row.Fields = slices.Concat(row.Fields, sent.Fields(p.load()), tables.JobsFields(p.runs))
+		With("seeds", tables.If(p.Seeds > 0, p.Seeds))
+	row = tables.WithNotices(row, r.allNotices())
 	primary := human.Field{Name: "value", Value: p.estimate(r.Metric).number(), Bound: p.figure(r.Metric).Bound()}
-	selected := tables.Select(summaryColumns, append(row.Fields, primary))
-	at := slices.IndexFunc(selected, func(f human.Field) bool { return f.Name == columnBeforeThird })
-	return slices.Insert(selected, at+1, *human.FieldNamed(row.Fields, "third_setting"), *human.FieldNamed(row.Fields, "third_value"))
+	fields := slices.Concat(row.Fields, r.settingFields(&p), tables.MetricFields(p.figure, migrated(p)),
+		sent.Fields(p.load()), tables.JobsFields(p.runs), []human.Field{primary})
+	for _, metric := range r.columns() { // those of a command or an outcome are not among all metrics
+		if f := p.figure(metric); f.Known {
+			fields = append(fields, tables.FigureField(f))
+		}
+	}
+	heading := r.Varied[0].at(p.Value)
+	if len(r.Curves) > 1 {
+		heading = p.curve.Name + ", " + heading
+	}
+	return tables.Row{Fields: fields, Heading: heading, Shown: human.Text("verdict", cmp.Or(p.Verdict, "no result")).Fields}
+}
+
+// footnoteCodes returns the footnotes that a point has in the report's tables, as COLUMN:CODE.
+func (r *Result) footnoteCodes(p *Point) string {
+	var codes []string
+	add := func(column, doubt string) {
+		if code := column + ":" + doubt; doubt != "" && !slices.Contains(codes, code) {
+			codes = append(codes, code)
+		}
+	}
+	shown := r.columns()
+	for _, metric := range slices.Concat(shown, assess.Published) {
+		f, doubt := p.inCell(metric, metric == r.Metric)
+		if doubt == "" && !slices.Contains(shown, metric) && p.hasTooFew(metric) {
+			doubt = tables.FewSamples
+		}
+		if f.Known {
+			add(assess.Named(f.Metric).Column(), doubt)
+		}
+	}
+	if r.scales() {
+		add("efficiency_ratio", p.doubt)
+	}
+	return strings.Join(codes, " ")
 }
 
 // settingFields returns the name and the value of each setting. They are empty for one that the sweep lacks.
@@ -152,26 +139,9 @@ func (p *Point) estimate(metric string) *Estimate {
 	return tables.If(p.figure(metric).Known, p.Figures[metric])
 }
 
-// fields returns the value and the ends of the interval, with all their digits.
-func (e *Estimate) fields(name string) []human.Field {
-	known := cmp.Or(e, &Estimate{})
-	low, high := tables.Bounds(known.Interval)
-	return []human.Field{
-		{Name: name, Value: numberCell(e.number()), Bound: known.assessed.Bound()},
-		{Name: name + "_low", Value: numberCell(low)}, {Name: name + "_high", Value: numberCell(high)},
-	}
-}
-
 func (e *Estimate) number() *float64 {
 	if e == nil {
 		return nil
 	}
 	return &e.Value
-}
-
-func numberCell(value *float64) string {
-	if value == nil {
-		return ""
-	}
-	return strconv.FormatFloat(*value, 'f', -1, 64)
 }

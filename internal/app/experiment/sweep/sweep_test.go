@@ -149,11 +149,6 @@ func TestEfficiency(t *testing.T) {
 			t.Errorf("step %d has an efficiency of %g, want %g", i+1, got, want)
 		}
 	}
-	var rows strings.Builder
-	if err := r.CSV(&rows); err != nil || strings.Count(rows.String(), "\n") != 4 ||
-		!strings.HasPrefix(rows.String(), "system,server.io-threads,") {
-		t.Errorf("%v:\n%s", err, &rows)
-	}
 }
 
 func TestEfficiencyCountsFromTheFirstPoint(t *testing.T) {

@@ -129,6 +129,7 @@ func (h *History) Output() output.Report {
 		return func(w io.Writer) error { return json.NewEncoder(w).Encode(h.benchmarks(format)) }
 	}
 	out.Exports = append(out.Exports,
+		output.Export{Format: "csv-runs", Write: h.runsCSV},
 		output.Export{Format: FormatSmaller, Write: benchmarks(FormatSmaller)},
 		output.Export{Format: FormatBigger, Write: benchmarks(FormatBigger)})
 	return out
@@ -155,9 +156,9 @@ func (h *History) Omissions(format string) (texts []string) {
 // JSON implements experiment.Content.
 func (h *History) JSON() any { return h }
 
-// CSV implements experiment.Content. It writes a row for each metric of each run. A
+// runsCSV writes a row for each metric of each run. A
 // change appears in the row of the first run at the new baseline.
-func (h *History) CSV(w io.Writer) error {
+func (h *History) runsCSV(w io.Writer) error {
 	rows := [][]string{strings.Fields(
 		"line path started verdict version labels metric unit value level band_low band_high kind change change_low change_high with batch left_out outlier gate_outcome gates")}
 	for _, s := range h.Series {

@@ -15,6 +15,7 @@ import (
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/report"
+	"slotbench/results/tables"
 )
 
 // Report holds a comparison.
@@ -39,6 +40,14 @@ func (r *Report) Output() output.Report {
 		return output.Report{}
 	}
 	return report.ComparisonOutput(r.Comparison, r.Sides, r.Folder)
+}
+
+// Rows returns the rows of the main table for CSV. Without a comparison there are none.
+func (r *Report) Rows() []tables.Row {
+	if r.Comparison == nil {
+		return nil
+	}
+	return report.ComparisonRows(r.Comparison)
 }
 
 // WriteSummary writes the answer and the main figures, which fit one screen.

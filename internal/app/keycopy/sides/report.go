@@ -48,7 +48,6 @@ func (r *Report) finish(s *keycopy.Summary, failure error) {
 func (r *Report) Output() output.Report {
 	out := output.Report{Document: r.document, Tables: []string{human.Summary, "latency"}}
 	out.Exports = []output.Export{
-		{Format: output.CSV, Write: func(w io.Writer) error { return out.Write(w, output.CSVSummary, human.Style{}) }},
 		{Format: output.JSON, Write: func(w io.Writer) error { return json.NewEncoder(w).Encode(r) }},
 	}
 	return out

@@ -20,9 +20,6 @@ import (
 // Tests put it into keys, labels and the names of systems.
 const UserText = "=1+<u>|*x*"
 
-// maxSummaryColumns keeps a summary readable in a spreadsheet.
-const maxSummaryColumns = 97
-
 var (
 	columnName = regexp.MustCompile(`^[a-z][a-z0-9]*(_[a-z0-9]+)*$`)
 	origin     = regexp.MustCompile(`(\S · |</h1><p class="origin">)\d{4}-\d\d-\d\d \d\d:\d\d UTC · slotbench \S`) // a page may name its subject in the title
@@ -100,9 +97,6 @@ func checkSummary(summary, jsonText, manual string) error {
 	var faults []error
 	if !hasNotices(root) {
 		faults = append(faults, errors.New("json: no list of notices"))
-	}
-	if len(lines[0]) > maxSummaryColumns {
-		faults = append(faults, fmt.Errorf("the summary has %d columns", len(lines[0])))
 	}
 	for i, name := range lines[0] {
 		if !columnName.MatchString(name) || !strings.Contains(manual, "`"+name+"`") {
