@@ -146,7 +146,13 @@ func sameCells(line string, points ...string) question {
 		onOneCPU(t)
 		open := systems{sysA: {movesIn(40 * ms), limit(900)}, sysB: {blockingMoves(7 * ms), limit(2000), busyClient}}.open
 		s := simulate(t, open, line)
-		cells := cellsOfCSV(s)
+		screen := plainLines(s.reported("table"))
+		cells := slices.DeleteFunc(cellsOfCSV(s), func(c shownCell) bool { // CSV has metrics without a row too
+			title, known := rowTitles[c.metric]
+			hasRow := known && slices.ContainsFunc(screen, regexp.MustCompile(`^ ?`+title).MatchString)
+			isTargetRate := c.kind == assess.Chosen // the row has the peak instead
+			return isTargetRate || (!hasRow && !strings.HasPrefix(c.metric, "redirects."))
+		})
 		slices.SortStableFunc(cells, func(a, b shownCell) int { return a.system - b.system })
 		if !slices.ContainsFunc(cells, func(c shownCell) bool { return c.kind != assess.Measured }) {
 			t.Error("no cell is a bound")

@@ -33,7 +33,7 @@ func judged(t *testing.T, rec *results.Record, texts ...string) *results.Record 
 
 func TestBoundsDoNotLookExact(t *testing.T) {
 	for format, wants := range map[string][]string{
-		"csv-summary": {",3.8418,,", "tail_is_lower_bound outage_unfinished writes_unchecked"},
+		"csv-summary": {",3.8418,", "downtime_s:at_least", "tail_is_lower_bound outage_unfinished writes_unchecked"},
 		FormatJSON:    {"tail_is_lower_bound", "outage_unfinished", "writes_unchecked"},
 		FormatTable:   {"downtime – ≥3.84 s†", "lost writes 0 of 1,401 moved keys unknown"},
 	} {

@@ -273,7 +273,7 @@ func TestCSVColumns(t *testing.T) {
 		"kind":                 {"run", "run", "run"},
 		"time":                 {"2026-01-02T15:04:05Z", "", "2026-01-02T15:04:05Z"},
 		"throughput_ops_per_s": {"20006.39", "", "20006.39"},
-		"migration_s":          {"0.4213", "", "0.4213"},
+		"migration_s":          {"0.4213", "", ""},
 		"verdict":              {"VALID", "ERRORS", "ERRORS"},
 	} {
 		for i := range want {

@@ -18,7 +18,7 @@ func TestPublishedFiguresAreShownAndNotJudged(t *testing.T) {
 		FormatTable:    `(?s)measured for 10.0 s.*No difference shown between.*p99.9 latency.*max latency.*mean latency.*SET, b[^\n]* 20.0 ms`,
 		FormatMarkdown: `(?s)\| SET +\| b[^\n]* 20.0.ms.*<summary>Details`,
 		FormatOps:      `,SET,.*,20000,.*,"?b `,
-		"csv-table":    `,footnotes,p999_us,mean_us,pipeline,keys,value_bytes,mix,busiest_cpus,max_us\n`,
+		"csv-table":    `,p999_us,.*,mean_us,.*,busiest_cpus,`,
 	} {
 		var out strings.Builder
 		if err := Comparison(&out, format, c, Options{}); err != nil {

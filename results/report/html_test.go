@@ -150,7 +150,7 @@ func TestFiles(t *testing.T) {
 		}
 	}
 	want := []string{"report.html", "latency.svg", "throughput.svg", "quantiles.svg", "operations.svg", "operations-time.svg", "nodes-response.svg", "nodes.svg", "slots.svg", "certificate.svg", "mean.svg", "calibration.svg", "report.md",
-		"report-summary.csv", "report.csv", "memtier.json", "redis-benchmark.csv", "response.hgrm", "service.hgrm", "response.hlog"}
+		"report.csv", "report-summary.csv", "memtier.json", "redis-benchmark.csv", "response.hgrm", "service.hgrm", "response.hlog"}
 	if !slices.Equal(names, want) {
 		t.Errorf("unexpected list of files: %q", names)
 	}

@@ -39,7 +39,7 @@ func TestMigrationByNode(t *testing.T) {
 		{1, "csv-roles", ",3980000,", "46000000"},
 		{2, FormatMarkdown, "peak memory of source | ≥46.0 MB", "peak memory of source | ≥90"},
 		{2, FormatMarkdown, "peak memory of any node | ≥90.0 MB", "peak memory of any node | ≥46"},
-		{2, "csv-table", "migration_2_after_ops_per_s,source_peak_memory_bytes,node_peak_memory_bytes", "NaN"},
+		{2, "csv-table", ",migration_2_after_ops_per_s", "NaN"},
 		{2, "csv-table", ",46000000,90000000", "NaN"},
 		{2, "csv-table", "source_peak_memory_bytes:at_least", "NaN"},
 	} {

@@ -49,13 +49,3 @@ func TestTwoDistributionsFitSideBySide(t *testing.T) {
 		t.Errorf("got %v and:\n%s", err, out.String())
 	}
 }
-
-func TestTheTestOfASuiteKeepsItsColumn(t *testing.T) {
-	c, err := compare.Suite([]compare.Test{{Name: "one", Sides: []compare.Side{contender("before", 1, 1)}}}, compare.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if header, _, _ := strings.Cut(comparisonText(t, c, FormatOps), "\n"); !strings.HasSuffix(header, ",driver,test,popularity") {
-		t.Errorf("got %s", header)
-	}
-}

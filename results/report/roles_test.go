@@ -38,7 +38,7 @@ func TestMigrationsByRoleAndOneByOne(t *testing.T) {
 	}{
 		{1, "csv-roles", []string{"2,source,during,3,,1000,,2000,9000,0.2,,,max_us:at_least", "1,redirected,during,,,2,,,70000"}},
 		{1, FormatMarkdown, []string{"source (3)", "| 2.00 ms | ≥9.00 ms | 0.200 |"}},
-		{2, "csv-table", []string{"source_cpus,destination_cpus,busiest_cpus,migration_1_s,", ",1,900,600,950,3,900,200,950"}},
+		{2, "csv-table", []string{",source_cpus,", ",destination_cpus,", ",busiest_cpus,", ",migration_1_s,", ",1,900,600,950,3,900,200,950"}},
 		{2, FormatMarkdown, []string{
 			"CPUs of source | 0.200 | 0.300 |", "migration 2 of 2 | 2.00 s | 3.00 s |", "throughput during | 300 ops/s | 200 ops/s |",
 		}},

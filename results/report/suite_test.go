@@ -81,7 +81,7 @@ func TestSuiteInEachFormat(t *testing.T) {
 		}
 		at := slices.Index(lines[0], "test")
 		alone, _ := csv.NewReader(write(c.Tests[4], format)).Read()
-		if at < 0 || !slices.Equal(lines[0][:at], alone[:min(at, len(alone))]) {
+		if at < 0 || slices.ContainsFunc(alone, func(name string) bool { return !slices.Contains(lines[0], name) }) {
 			t.Fatalf("%s has the columns %q, and one test has %q", format, lines[0], alone)
 		}
 		if format == "csv-summary" && (len(lines) != 13 || lines[12][at] != "'=new" || !slices.Contains(lines[2], compare.CannotTell)) {

@@ -19,10 +19,6 @@ type Field struct {
 	// Value is a number, string, bool or time.Time, or a pointer to one. It is unknown,
 	// and its cell empty, if it is nil, not finite, or the zero time.
 	Value any
-	// Added is true for a column that came after the report's first release. It follows all
-	// others, even the notices, so that those keep their places.
-	Added bool
-	Wave  int    // orders the Added columns: those of a later release have a higher number
 	Bound string // the kind of a value that is no plain measurement, such as "at least", or ""
 }
 
@@ -51,12 +47,6 @@ func OptionalValue[T any](name string, value *T, format func(T) string) Cell {
 // or the whole name of a key whose text is shortened.
 func (c Cell) With(name string, value any) Cell {
 	c.Fields = append(slices.Clip(c.Fields), Field{Name: name, Value: value})
-	return c
-}
-
-// WithAdded is like With for a column that a released report gains; see Field.Added.
-func (c Cell) WithAdded(name string, value any) Cell {
-	c.Fields = append(slices.Clip(c.Fields), Field{Name: name, Value: value, Added: true})
 	return c
 }
 

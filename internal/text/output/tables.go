@@ -3,7 +3,6 @@ package output
 import (
 	"fmt"
 	"io"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -17,8 +16,7 @@ import (
 // tablePrefix and the name of a table make its format.
 const tablePrefix = "csv-"
 
-// noticesColumn ends every summary, but for added columns. It is in every row, since rows get
-// filtered and appended.
+// noticesColumn is in every row of a summary, since rows get filtered and appended.
 const noticesColumn = "notices"
 
 // WithTables returns the standard formats and those of the named tables. A command
@@ -97,23 +95,14 @@ func sheet(rows [][]human.Field) [][]string {
 	return lines
 }
 
-// headerOf returns the names of all fields. Added ones follow the others, wave by wave.
+// headerOf returns the names of all fields, in the order in which they first appear.
 func headerOf(rows [][]human.Field) (header []string) {
-	byRank := map[int][]string{}
 	for _, row := range rows {
 		for _, f := range row {
-			rank := 0
-			if f.Added {
-				rank = 1 + f.Wave
-			}
-			if !slices.Contains(byRank[rank], f.Name) {
-				byRank[rank] = append(byRank[rank], f.Name)
+			if !slices.Contains(header, f.Name) {
+				header = append(header, f.Name)
 			}
 		}
-	}
-	for _, rank := range slices.Sorted(maps.Keys(byRank)) {
-		isNew := func(name string) bool { return !slices.Contains(header, name) }
-		header = append(header, lists.Where(byRank[rank], isNew)...)
 	}
 	return header
 }

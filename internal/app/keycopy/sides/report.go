@@ -118,7 +118,7 @@ func (r *Report) counts() *human.Table {
 	t := human.Figures().Named(human.Summary)
 	t.PutHidden(human.Cell{}.With("time", r.Began).With("source", r.Source).With("target", r.Target).
 		With("dry_run", r.DryRun).With("switched", r.Switched != nil).
-		With("moved_keys", r.Keys).With("moved_bytes", r.Bytes).With("duration_s", r.Seconds).WithAdded("updated_keys", r.Updated))
+		With("moved_keys", r.Keys).With("moved_bytes", r.Bytes).With("duration_s", r.Seconds).With("updated_keys", r.Updated))
 	if r.Updated > 0 {
 		t.Add("updated", human.Count(r.Updated), "of the copied keys had the value of an earlier copy")
 	}
