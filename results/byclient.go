@@ -112,10 +112,10 @@ func (s *clientSeries) add(at int, from clientSecond) {
 
 // Result returns the requests of each client, and a warning if the series have reached
 // their limit. Call it after the workers have ended.
-func (r *ClientRecorder) Result() (clients []ClientRequests, checks []Check) {
+func (r *ClientRecorder) Result() (clients []ClientRequests, notices Notices) {
 	var rec Record
 	r.Fill(&rec)
-	return rec.Clients, rec.Checks
+	return rec.Clients, rec.Notices
 }
 
 // Fill is like Result, but adds the clients and the warning to a record.

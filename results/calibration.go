@@ -39,6 +39,9 @@ func (c *Calibration) Source() string {
 	return fmt.Sprintf("calibration of %s in %s", c.Measured.Format(time.DateOnly), c.File)
 }
 
+// CalibrationSchema is the version of the format of a CalibrationFile.
+const CalibrationSchema = 1
+
 // CalibrationFile is the file that "loadgen calibrate" writes: the load
 // generator's highest rate, its response times at several rates, and the
 // conditions under which it measured them.
@@ -85,8 +88,8 @@ func ParseCalibration(text []byte) (*CalibrationFile, error) {
 		return nil, withLine(text, err)
 	}
 	switch {
-	case c.Schema != Schema:
-		return nil, fmt.Errorf("schema %d: this program reads schema %d; run loadgen calibrate again", c.Schema, Schema)
+	case c.Schema != CalibrationSchema:
+		return nil, fmt.Errorf("schema %d: this program reads schema %d; run loadgen calibrate again", c.Schema, CalibrationSchema)
 	case !(c.CeilingPerSec > 0):
 		return nil, errors.New("invalid calibration: ceiling_per_sec is not above 0")
 	}

@@ -75,7 +75,7 @@ func readRun(path string, unmarshal func([]byte) (*Record, error)) (*Record, err
 
 var errNoSchema = errors.New(`not a run record: no "schema"`)
 
-// Unmarshal reads a record from the content of a run.json.
+// Unmarshal reads a record from the content of a run.json, and converts it to the current Schema.
 func Unmarshal(text []byte) (*Record, error) {
 	var head struct {
 		Schema *int `json:"schema"`
@@ -95,7 +95,9 @@ func Unmarshal(text []byte) (*Record, error) {
 	if err := json.Unmarshal(text, rec); err != nil {
 		return nil, withLine(text, err)
 	}
-	rec.complete()
+	if err := rec.upgrade(text); err != nil {
+		return nil, withLine(text, err)
+	}
 	return rec, nil
 }
 

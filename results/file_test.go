@@ -62,7 +62,7 @@ func fill(v reflect.Value, n *int) {
 		} else {
 			fill(value, n)
 		}
-		v.SetMapIndex(reflect.ValueOf("key"), value)
+		v.SetMapIndex(reflect.ValueOf("key").Convert(v.Type().Key()), value)
 	default:
 		panic("fill: " + v.Kind().String())
 	}
@@ -110,7 +110,7 @@ func TestUnmarshalErrors(t *testing.T) {
 		``:                                     "unexpected end",
 		`{}`:                                   `no "schema"`,
 		`{"schema": 0}`:                        "schema versions begin at 1",
-		`{"schema": 2, "totals": "other"}`:     "schema 2 is newer than this program",
+		`{"schema": 3, "totals": "other"}`:     "schema 3 is newer than this program",
 		"{\"schema\": 1,\n\"seconds\": \"x\"}": "line 2",
 		"{\n\n\"schema\": 1,,}":                "line 3",
 		`[1]`:                                  "cannot unmarshal array",
@@ -149,8 +149,8 @@ func TestMarshalReplacesNaN(t *testing.T) {
 	if back.Totals.OpsPerSec != 0 || back.Nodes[0].CPUSeconds != nil || back.Migrations[0].P99DuringUS != nil {
 		t.Errorf("NaN and infinities were not replaced with 0 or null: %+v", back)
 	}
-	if len(back.Checks) != 1 || !strings.Contains(back.Checks[0].Text, "totals.ops_per_sec, nodes.0.cpu_seconds, migrations.0.p99_during_us") {
-		t.Errorf("got checks %+v, want one that names the replaced fields", back.Checks)
+	if len(back.Notices) != 1 || !strings.Contains(back.Notices[0].Text, "totals.ops_per_sec, nodes.0.cpu_seconds, migrations.0.p99_during_us") {
+		t.Errorf("got checks %+v, want one that names the replaced fields", back.Notices)
 	}
 	if bytes.Contains(text, []byte(`"reasons": null`)) || bytes.Contains(text, []byte(`"slots": null`)) {
 		t.Error("a nil list was encoded as null, want []")

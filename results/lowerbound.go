@@ -28,24 +28,3 @@ func lowerBounds(unanswered, n int64, quantile func(percent float64) int64) Lowe
 	rank := max(0, n-unanswered) + 1
 	return LowerBounds(max(1, quantile(100*float64(rank)/float64(n)))) / 1e3
 }
-
-// deriveLowerBounds marks the lower bounds in a record from before they were stored.
-func (t *Totals) deriveLowerBounds() {
-	if t.AtLeast == 0 || t.Response.LowerBounds > 0 {
-		return
-	}
-	unwritten := t.Response.Count - t.Service.Count
-	t.Response.deriveLowerBounds(t.AtLeast)
-	t.Service.deriveLowerBounds(t.AtLeast - unwritten)
-}
-
-// deriveLowerBounds finds the lowest stored percentile that is a lower bound.
-func (l *Latency) deriveLowerBounds(unanswered int64) {
-	for _, p := range []struct{ slowerShare, micros float64 }{
-		{0, l.Max}, {0.0001, l.P9999}, {0.001, l.P999}, {0.01, l.P99}, {0.05, l.P95}, {0.1, l.P90}, {0.5, l.P50},
-	} {
-		if float64(unanswered) > p.slowerShare*float64(l.Count) {
-			l.LowerBounds = LowerBounds(p.micros)
-		}
-	}
-}

@@ -26,7 +26,7 @@ func TestPercentilesAmongTimeoutsAreLowerBounds(t *testing.T) {
 			}
 		}
 		got := r.Result(request.Tally{}, 1000)
-		old := Record{Schema: Schema, Totals: got.Totals}
+		old := Record{Schema: 1, Totals: got.Totals}
 		old.Totals.Response.LowerBounds = 0
 		old.Totals.Service.LowerBounds = 0
 		text, _ := json.Marshal(old)

@@ -1,6 +1,11 @@
 package results
 
-import "cmp"
+import (
+	"cmp"
+
+	"slotbench/internal/base/lists"
+	"slotbench/internal/load/timeline"
+)
 
 // Migration is an event that moved slots under load.
 type Migration struct {
@@ -40,11 +45,6 @@ type Migration struct {
 	// MovedOnce is the number of MOVED replies by which the clients first learnt of the move. It
 	// is set if there are Legs and such replies, unless agents sent the load.
 	MovedOnce *int64 `json:"moved_once,omitempty" csv:"-"`
-	// WithRedirected says that no request that the migration redirected counts as outside it.
-	// WithoutLater says that those due after its end do not count as in it either. Records from
-	// older versions lack the second, or both.
-	WithRedirected bool `json:"with_redirected,omitempty" csv:"-"`
-	WithoutLater   bool `json:"without_later,omitempty" csv:"-"`
 	// RoundTripSeconds is the part of Seconds that round trips between loadgen and an existing
 	// cluster took at least: their number times the fastest.
 	RoundTripSeconds float64 `json:"round_trip_seconds,omitempty" csv:"-"`
@@ -90,6 +90,14 @@ type Migration struct {
 	// Observed is set if somebody else moved the slots. Keys and Bytes are then -1,
 	// and PauseMillis is the longest response time of the load's own requests.
 	Observed *Observation `json:"observed,omitempty" csv:"-"`
+}
+
+// MigrationOf returns the migration that an event made, or nil.
+func (r *Record) MigrationOf(e Event) *Migration {
+	if (!timeline.Kind(e.Kind).Has(timeline.MovesSlots) && e.Kind != "") || e.Outcome == EventNotReached {
+		return nil
+	}
+	return lists.Find(r.Migrations, func(m *Migration) bool { return m.AtSeconds == e.AtSeconds })
 }
 
 // TimedMoves returns the number of moves of which Seconds is the median.

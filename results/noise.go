@@ -59,8 +59,6 @@ const (
 	idleOthersShare = 0.01
 	// lightCPUs is a load at which no thread builds a queue while it gets half of a CPU.
 	lightCPUs = 0.25
-	// probedCPUs is the largest machine on which older releases had a jitter probe on every CPU.
-	probedCPUs = 8
 	// leastQuietRequests is the number of undisturbed requests that have a p99.
 	leastQuietRequests = 100
 )
@@ -75,27 +73,30 @@ type waits struct {
 // total returns the wait of the run's own threads.
 func (w waits) total() float64 { return min(1, w.host+w.quota+w.others) }
 
+// threads returns the number of the run's threads that share a loss. At least one sends and one serves.
+func (e *Environment) threads() float64 { return max(e.OwnCPUs, min(2, float64(max(1, e.CPUs)))) }
+
+// mostByOthers returns the largest wait that other processes can have caused: they delay a run no longer than they ran.
+func (e *Environment) mostByOthers() float64 {
+	return e.OthersShare * float64(max(1, e.CPUs)) / e.threads()
+}
+
 func (r *Record) waits() waits {
 	env := &r.Environment
-	cpus := float64(max(1, env.CPUs))
-	threads := max(env.OwnCPUs, min(2, cpus)) // share a loss; at least one sends and one serves
 	w := waits{host: env.StealShare}
 	if env.Waits != nil && w.host > 0 {
 		w.host = env.Waits.HostShare
 	}
 	if r.Totals.Seconds > 0 {
-		w.quota = env.ThrottledSeconds / r.Totals.Seconds / threads
+		w.quota = env.ThrottledSeconds / r.Totals.Seconds / env.threads()
 	}
-	most := env.OthersShare * cpus / threads // others delay a run no longer than they ran
+	most := env.mostByOthers()
 	if most > idleOthersShare {
 		w.probes = max(0, env.LateShare-w.host-w.quota)
 	}
 	switch {
 	case env.Waits != nil && most > 0:
 		w.others = env.Waits.OthersShare
-	case env.WaitShare != nil && (r.Undisturbed == nil || env.CPUs > probedCPUs):
-		// Older records add up all waits, also those for each other, so probes know better.
-		w.others = min(most, *env.WaitShare)
 	case env.NoWakers == "":
 		w.others = w.probes
 	default:
@@ -116,7 +117,7 @@ func (l *AgentLoad) waits(seconds float64) waits {
 	switch crowded := min(l.OthersShare, l.PressureShare); {
 	case l.WaitShare != nil:
 		w.others = *l.WaitShare
-	case crowded >= OverloadedShare: // older records know only the whole machine
+	case crowded >= OverloadedShare: // without the threads' waits, only the whole machine tells
 		w.others = crowded
 	}
 	return w

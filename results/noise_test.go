@@ -143,6 +143,7 @@ func TestOlderRecords(t *testing.T) {
 		rec := Record{Undisturbed: c.probes, Totals: Totals{Response: Latency{P50: 100, P99: 900}}, Environment: Environment{
 			CPUs: c.cpus, OthersShare: c.othersCPUs / float64(c.cpus), OwnCPUs: 1.2, WaitShare: new(0.6), LateShare: 0.03,
 		}}
+		rec.deriveWaits()
 		if rec.Disturber() != c.by || rec.MostlyDisturbed() != c.disturbed {
 			t.Errorf("%+v: noise from %q, mostly disturbed: %t", c, rec.Disturber(), rec.MostlyDisturbed())
 		}
@@ -155,16 +156,18 @@ func TestOlderRecords(t *testing.T) {
 func TestStoredRecordsWithNeighbours(t *testing.T) {
 	for _, name := range []string{"crowded", "neighbours", "neighbours-old"} {
 		text, err := os.ReadFile("testdata/noise/" + name + ".json")
-		var rec Record
-		if err = errors.Join(err, json.Unmarshal(text, &rec)); err != nil {
+		var stored Record
+		if err = errors.Join(err, json.Unmarshal(text, &stored)); err != nil {
 			t.Fatal(err)
 		}
-		truth := float64(rec.Totals.Succeeded) / *rec.Nodes[0].CPUSeconds
+		truth := float64(stored.Totals.Succeeded) / *stored.Nodes[0].CPUSeconds
 		for _, cpus := range []int{2, 4, 16, 192} { // the further ones are idle
+			rec := stored
 			env := &rec.Environment
 			env.OthersShare *= float64(env.CPUs) / float64(cpus)
 			env.StealShare *= float64(env.CPUs) / float64(cpus)
 			env.CPUs = cpus
+			rec.deriveWaits()
 			if most := rec.MostRate(rec.Totals.OpsPerSec); !rec.MostlyDisturbed() || most < truth {
 				t.Errorf("%s, %d CPUs: disturbed %t, up to %.0f ops/s; want at least %.0f", name, cpus, rec.MostlyDisturbed(), most, truth)
 			}

@@ -31,6 +31,9 @@ var (
 	TargetHarmed   = notice.Define("target_harmed", notice.Error)     // each of Harm
 )
 
+// FailedWith begins the text of RequestsFailed, before the servers' error replies.
+const FailedWith = "requests failed: "
+
 // The notices of the recorders, and of Marshal.
 var (
 	latencyCapped      = notice.Define("latency_capped", notice.Warning, notice.Latency...)
@@ -46,22 +49,13 @@ var (
 	notComputable      = notice.Define("not_computable", notice.Error)
 )
 
-// Notify adds notices to the record, and a Check for each.
-func (r *Record) Notify(notices ...Notice) {
-	r.Notices.Add(notices...)
-	r.Checks = append(r.Checks, checksOf(notices)...)
-}
+// Notify adds notices to the record.
+func (r *Record) Notify(notices ...Notice) { r.Notices.Add(notices...) }
 
-// AllNotices returns the record's Notices, and those that follow from Partial, Harm,
-// and Checks that have no notice. Marshal stores all of them.
+// AllNotices returns the record's Notices, and those that follow from Partial and Harm.
+// Marshal stores all of them.
 func (r *Record) AllNotices() Notices {
 	all := slices.Clone(r.Notices)
-	covered := checksOf(all)
-	for _, check := range r.Checks {
-		if !slices.Contains(covered, check) {
-			all.Add(check.notice())
-		}
-	}
 	if r.Partial != "" && !all.Has(RunPartial) {
 		all.Add(RunPartial.New("the run is partial: " + r.Partial))
 	}

@@ -15,15 +15,14 @@ func TestOldRecordsGetNotices(t *testing.T) {
 		t.Fatalf("got %+v, %v", rec, err)
 	}
 	n := rec.Notices
-	if !n[0].Same(n[1]) || n[0].Same(n[2]) || len(n.Serious()) != 3 || !n.Has(RequestsFailed) || rec.ErrorReplies() != "OOM" {
+	if !n[0].Same(n[1]) || n[0].Same(n[2]) || len(n.Serious()) != 3 || !n.Has(RequestsFailed) || rec.ErrorExamples != "OOM" {
 		t.Errorf("got %+v", n)
 	}
 }
 
-func TestChecksFollowNotices(t *testing.T) {
+func TestAStoredRecordHasAllNotices(t *testing.T) {
 	rec := new(Record)
 	rec.Notify(notComputable.New("a"), lateReplies.New("b"))
-	rec.Warnf("c")
 	rec.Partial = "interrupted"
 	rec.Harmf("d")
 	for range 2 { // storing a record again adds nothing
@@ -35,10 +34,7 @@ func TestChecksFollowNotices(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if want := []Check{{LevelWarning, "a"}, {LevelNote, "b"}, {LevelWarning, "c"}}; !slices.Equal(rec.Checks, want) {
-		t.Errorf("got %+v, want %+v", rec.Checks, want)
-	}
-	if want := []string{"not_computable", "late_replies", "unclassified", "run_partial", "target_harmed"}; len(rec.Notices) != len(want) || !slices.Equal(rec.Notices.Codes(), want) {
+	if want := []string{"not_computable", "late_replies", "run_partial", "target_harmed"}; len(rec.Notices) != len(want) || !slices.Equal(rec.Notices.Codes(), want) {
 		t.Errorf("got %+v, want %q", rec.Notices, want)
 	}
 }

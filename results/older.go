@@ -13,16 +13,110 @@ import (
 	"slotbench/internal/base/notice"
 )
 
-// This file derives the fields that older records lack. It runs when a record is read, so
-// no other code takes a missing field for false. What a record cannot tell stays nil or "".
+// The files older*.go convert a record when it is read, so no other code needs to know which
+// release has written it. What a record cannot tell stays nil or "".
 
-// complete derives what follows from the record alone.
-func (r *Record) complete() {
-	r.Totals.deriveLowerBounds()
-	r.hideCommands()
-	if r.Notices == nil {
+// schema1 holds the fields of schema 1 that a Record lacks.
+type schema1 struct {
+	Checks []struct {
+		Level string `json:"level"` // "note" or "warning"
+		Text  string `json:"text"`
+	} `json:"checks"`
+	Skew struct {
+		Method string `json:"method"`
+	} `json:"skew"`
+	Migrations []migrationMarks `json:"migrations"`
+}
+
+// upgrade converts a record that was decoded from a text to the current schema.
+func (r *Record) upgrade(text []byte) error {
+	if r.Schema == 1 {
+		var old schema1
+		if err := json.Unmarshal(text, &old); err != nil {
+			return err
+		}
+		r.Schema = 2
+		r.convertChecks(&old)
+		r.deriveMethods(&old)
+		r.hideCommands()
+		r.hideSecrets()
+		r.Totals.deriveLowerBounds()
+		r.deriveWaits()
+	}
+	r.complete()
+	return nil
+}
+
+// explanatory holds the warnings that named metrics in schema 1, although the target has earned their values.
+var explanatory = []notice.Code{
+	"server_forked", "server_full_sync", "server_rewrote_aof", "proxy_closed_connections", "pause_probe_keys_left",
+	"connections_refused",
+}
+
+// convertChecks adds a notice for each check that has none.
+func (r *Record) convertChecks(old *schema1) {
+	stored := r.Notices
+	for _, check := range old.Checks {
+		isWarning := check.Level == "warning"
+		replies, hasFailed := strings.CutPrefix(check.Text, FailedWith)
+		if hasFailed {
+			r.ErrorExamples = cmp.Or(r.ErrorExamples, replies)
+		}
+		switch {
+		case slices.ContainsFunc(stored, func(n Notice) bool { return n.Text == check.Text && n.Serious() == isWarning }):
+		case !isWarning:
+			r.Notify(notice.FromSentences(notice.Note, check.Text)...)
+		case hasFailed:
+			r.Notify(RequestsFailed.New(check.Text))
+		default:
+			r.Notify(notice.FromSentences(notice.Warning, check.Text)...)
+		}
+	}
+	if stored == nil {
 		r.Notices = r.AllNotices()
 	}
+	for i, n := range r.Notices {
+		if n.Serious() && slices.Contains(explanatory, n.Code) {
+			r.Notices[i].Metrics = nil
+		}
+	}
+}
+
+// deriveLowerBounds marks the lower bounds in a record from before they were stored.
+func (t *Totals) deriveLowerBounds() {
+	if t.AtLeast == 0 || t.Response.LowerBounds > 0 {
+		return
+	}
+	unwritten := t.Response.Count - t.Service.Count
+	t.Response.deriveLowerBounds(t.AtLeast)
+	t.Service.deriveLowerBounds(t.AtLeast - unwritten)
+}
+
+// deriveLowerBounds finds the lowest stored percentile that is a lower bound.
+func (l *Latency) deriveLowerBounds(unanswered int64) {
+	for _, p := range []struct{ slowerShare, micros float64 }{
+		{0, l.Max}, {0.0001, l.P9999}, {0.001, l.P999}, {0.01, l.P99}, {0.05, l.P95}, {0.1, l.P90}, {0.5, l.P50},
+	} {
+		if float64(unanswered) > p.slowerShare*float64(l.Count) {
+			l.LowerBounds = LowerBounds(p.micros)
+		}
+	}
+}
+
+// probedCPUs is the largest machine on which older releases had a jitter probe on every CPU.
+const probedCPUs = 8
+
+// deriveWaits divides the waits of a record that has only their sum. That includes the threads'
+// waits for each other, so the probes know better if there was one on every CPU.
+func (r *Record) deriveWaits() {
+	env := &r.Environment
+	if env.Waits == nil && env.WaitShare != nil && (r.Undisturbed == nil || env.CPUs > probedCPUs) {
+		env.Waits = &CPUWaits{HostShare: env.StealShare, OthersShare: min(env.mostByOthers(), *env.WaitShare)}
+	}
+}
+
+// complete derives missing fields. Adding a field does not raise the schema, so a record of any schema may lack one.
+func (r *Record) complete() {
 	if r.Target.Replicas == 0 && r.Replication != nil {
 		r.Target.Replicas = r.Replication.Replicas
 	}
@@ -34,39 +128,6 @@ func (r *Record) complete() {
 			r.Outside = &Latency{} // older releases counted the moments before its first sign
 		}
 	}
-}
-
-// GivenFlags returns the flags of a run in their order, with the system's own last. Older
-// records and the lines of other programs have only words, in which a short flag keeps its letter.
-func (r *Record) GivenFlags() []Flag {
-	if r.Flags != nil {
-		return r.Flags
-	}
-	return append(flagsIn(r.Command, false), flagsIn(r.Config.SystemFlags, true)...)
-}
-
-var (
-	isFlag   = regexp.MustCompile(`^--?[a-zA-Z]`)
-	isSystem = regexp.MustCompile(`^(reference$|local:)|://`)
-	// isSwitch matches the flags without a value that hints or comparisons read.
-	isSwitch = regexp.MustCompile(`^--(allow-data|tls-skip-verify|emulated|address-only|fill)$`)
-)
-
-func flagsIn(words []string, own bool) (flags []Flag) {
-	takesValue := false
-	for _, word := range words {
-		switch last := len(flags) - 1; {
-		case takesValue && (flags[last].Name == "server-arg" || !(isFlag.MatchString(word) || isSystem.MatchString(word))):
-			flags[last].Value = word
-			flags[last].Words = append(flags[last].Words, word)
-			takesValue = false
-		case isFlag.MatchString(word):
-			name, value, joined := strings.Cut(strings.TrimLeft(word, "-"), "=")
-			flags = append(flags, Flag{Name: name, Value: cmp.Or(value, "true"), Words: []string{word}, Own: own})
-			takesValue = !joined && !isSwitch.MatchString(word)
-		}
-	}
-	return flags
 }
 
 // endedAfterLoad reports whether the load had no time left after one of the run's own migrations.

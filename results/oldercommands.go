@@ -1,10 +1,28 @@
 package results
 
 import (
+	"slices"
 	"strings"
 
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/text/shell"
 )
+
+// hideSecrets removes the secrets that older records have in the options of servers and libraries.
+func (r *Record) hideSecrets() {
+	r.Command = shell.WithoutSecrets(r.Command)
+	r.Config.SystemFlags = shell.WithoutSecrets(r.Config.SystemFlags)
+	for i, option := range r.Config.ServerArgs {
+		r.Config.ServerArgs[i] = shell.WithoutSecret(option)
+	}
+	for i := range r.Flags {
+		flag := &r.Flags[i]
+		if hidden := shell.WithoutSecrets(flag.Words); !slices.Equal(hidden, flag.Words) {
+			flag.Words = hidden
+			flag.Value = shell.WithoutSecret(flag.Value)
+		}
+	}
+}
 
 // hideCommands gives the command events of an older record the texts that they would get today, so
 // that the run is alike to a new one with the same events. Up to 0.15.0, records held the whole commands.

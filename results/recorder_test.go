@@ -277,8 +277,8 @@ func TestTooManyWindows(t *testing.T) {
 		r.CloseWindow(r.OpenWindow(i*10, 0), i*10+5)
 	}
 	got := r.Result(request.Tally{}, 0)
-	if len(got.Windows) != MaxWindows || len(got.Checks) != 1 {
-		t.Errorf("got %d windows and checks %+v, want MaxWindows and one check", len(got.Windows), got.Checks)
+	if len(got.Windows) != MaxWindows || len(got.Notices) != 1 {
+		t.Errorf("got %d windows and checks %+v, want MaxWindows and one check", len(got.Windows), got.Notices)
 	}
 }
 
@@ -342,8 +342,8 @@ func TestOddOptionsAndOutcomes(t *testing.T) {
 	if len(got.Totals.ErrorKinds) != MaxErrorKinds+1 || got.Totals.ErrorKinds[otherKind] != 5 {
 		t.Errorf("got %d error kinds and %d errors counted as other, want MaxErrorKinds+1 and 5", len(got.Totals.ErrorKinds), got.Totals.ErrorKinds[otherKind])
 	}
-	if len(got.Checks) != 5 { // for durations above an hour, negative durations, the late reply, untimed nodes, and merged intervals
-		t.Errorf("got checks %+v, want 5", got.Checks)
+	if len(got.Notices) != 5 { // for durations above an hour, negative durations, the late reply, untimed nodes, and merged intervals
+		t.Errorf("got checks %+v, want 5", got.Notices)
 	}
 	if got.TagsOneIn != 0 || got.TagSamples != 0 || len(got.HottestTags) != 0 {
 		t.Errorf("tags were sampled although sampling is off: one in %d, %d samples, %v", got.TagsOneIn, got.TagSamples, got.HottestTags)

@@ -41,7 +41,6 @@ type Result struct {
 	Outside      *Latency      // see Record.Outside
 	Throughputs  *Throughputs  // see Record.Throughputs
 	Notices      Notices
-	Checks       []Check // the Notices, without codes
 }
 
 // NodeResult holds the figures of one node.
@@ -103,7 +102,6 @@ func (r *Recorder) Result(t request.Tally, ratePerSec float64) Result {
 		result.HottestTags = hottestTags(sketches, TopTags)
 	}
 	result.Notices = r.notices(m, result.Totals)
-	result.Checks = checksOf(result.Notices)
 	return result
 }
 

@@ -17,8 +17,6 @@ type Skew struct {
 	Threads *NodeSkew `json:"threads,omitempty" csv:"-"`
 	// OpsAfter is Ops on the nodes as they were at the end, before any roll-back; nil: unknown.
 	OpsAfter *NodeSkew `json:"ops_after,omitempty" csv:"-"`
-	// Method is SkewOfSlotMap. It is "" in older records, whose Ops counts the replies of each node.
-	Method string `json:"method,omitempty" csv:"-"`
 }
 
 // MaxEvenRatio is the largest ratio of the busiest node's load to the mean that is called even.
@@ -32,9 +30,6 @@ func (s *Skew) DominantSlot() *HotSlot {
 	}
 	return &s.HottestSlot[0]
 }
-
-// SkewOfSlotMap is the Skew.Method that lays all requests on one slot map.
-const SkewOfSlotMap = "slot map"
 
 // NodeSkew compares the node that has the most keys or operations with the mean
 // of all nodes.

@@ -95,7 +95,7 @@ func TestAStarvedServerFeelsTheNoise(t *testing.T) {
 		{0.2, 200_000, false},
 	} {
 		rec := &Record{
-			Environment: Environment{OthersShare: 0.9, PressureShare: 0.9, OwnCPUs: 0.03, WaitShare: &c.waitShare, NoWakers: NoWakersHighRate},
+			Environment: Environment{OthersShare: 0.9, PressureShare: 0.9, OwnCPUs: 0.03, Waits: &CPUWaits{OthersShare: c.waitShare}, NoWakers: NoWakersHighRate},
 			Pacing:      &Pacing{},
 			Totals:      Totals{Response: Latency{P50: 7e6, P99: 14e6}, Service: Latency{P50: c.serviceMicros}},
 		}

@@ -247,7 +247,7 @@ func capacityOfNode(path string) (perSec float64, from string, err error) {
 		return 0, "", fmt.Errorf("want requests a second, such as 80k, or the folder of a loadgen capacity run: %w", err)
 	}
 	var c results.Capacity
-	if err := json.Unmarshal(text, &c); err != nil || c.Objective == "" || c.Schema > results.Schema {
+	if err := json.Unmarshal(text, &c); err != nil || c.Objective == "" || c.Schema > results.CapacitySchema {
 		return 0, "", errors.New("not a record of loadgen capacity that this release reads")
 	}
 	if c.Target.Mode == "standalone" {

@@ -48,7 +48,7 @@ func TestSizeTakesTheRateOfACapacityRun(t *testing.T) {
 	testkit.Long(t)
 	keys := writeKeys(t, numbered("user:%d", 3000, 10))
 	folder := func(c results.Capacity) string {
-		c.Schema = results.Schema
+		c.Schema = results.CapacitySchema
 		c.Objective = "p99<2ms"
 		text, err := json.Marshal(c)
 		if err != nil {

@@ -63,7 +63,7 @@ func TestLibrariesSendTheSameRequests(t *testing.T) {
 			}
 			l := r.Library
 			if l == nil || !strings.Contains(l.Version, " ") || l.Taken.Count != 400 || l.Own == nil || l.Own.CeilingPerSec <= 0 {
-				t.Errorf("the record's library section is missing or incomplete: %+v; checks: %v", l, r.Checks)
+				t.Errorf("the record's library section is missing or incomplete: %+v; checks: %v", l, r.Notices)
 			}
 		})
 	}

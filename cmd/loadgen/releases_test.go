@@ -177,8 +177,12 @@ func TestRecordsOfNumberedReleasesOpenWhole(t *testing.T) {
 			}
 			return stdout.Bytes()
 		}
-		for _, format := range []string{"table", "markdown", "html", "json"} {
+		for _, format := range []string{"table", "markdown", "html"} {
 			report(format)
+		}
+		converted, err := results.Unmarshal(report("json"))
+		if err != nil || converted.Methods[results.MethodMover] != 4 || len(converted.Notices) == 0 {
+			t.Errorf("%s as JSON: %v, or it lacks its methods or its notices", release, err)
 		}
 		then := columns(testkit.ReadFile(t, filepath.Join(dir, "printed.csv")))
 		now := columns(report("csv-summary"))

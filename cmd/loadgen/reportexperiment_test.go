@@ -25,8 +25,8 @@ families: [{name: slot, key: "m:%d:%[slot]s", slots: "350 350", share: 700}, {na
 		Migrations: []results.Migration{{Strategy: "atomic", Seconds: 2}}, Totals: results.Totals{Requests: 1},
 	}
 	err := errors.Join(
-		rundir.WriteJSON("c/capacity.json", results.Capacity{Schema: results.Schema, Idle: results.CapacityFinding{PerSec: 12345}}),
-		rundir.WriteJSON("newer/capacity.json", results.Capacity{Schema: results.Schema + 1}),
+		rundir.WriteJSON("c/capacity.json", results.Capacity{Schema: results.CapacitySchema, Idle: results.CapacityFinding{PerSec: 12345}}),
+		rundir.WriteJSON("newer/capacity.json", results.Capacity{Schema: results.CapacitySchema + 1}),
 		rundir.WriteJSON("o/operate.json", costs.OperatingCosts{Tasks: []costs.OperatorTask{{Task: "remove a node"}}}),
 		results.WriteFile(filepath.Join("m", "run", "workload.yaml"), []byte(workload)),
 		results.WriteRun(filepath.Join("m", "run"), moved))

@@ -14,8 +14,8 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
+	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
-	"slotbench/results/tables"
 	"slotbench/targets/products"
 )
 
@@ -90,7 +90,7 @@ func systemsOf(common run.Options, described [][]string) (all []namedSystem, err
 
 // typedName returns a target with its flags, without passwords.
 func typedName(target string, flags []string) string {
-	return endpoint.RemoveSecrets(strings.Join(append([]string{endpoint.Redacted(target)}, tables.WithoutSecrets(flags)...), " "), append([]string{target}, flags...))
+	return endpoint.RemoveSecrets(strings.Join(append([]string{endpoint.Redacted(target)}, shell.WithoutSecrets(flags)...), " "), append([]string{target}, flags...))
 }
 
 // rename gives the systems distinct names, the first ones those that the user has chosen.

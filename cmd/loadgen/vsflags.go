@@ -20,8 +20,8 @@ import (
 	"slotbench/internal/text/cli"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
+	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
-	"slotbench/results/tables"
 )
 
 // versusOptions holds the flags that turn one run into several, for example to
@@ -217,7 +217,7 @@ func (o *runCommand) parseSides() ([]*versus.Side, error) {
 	names := map[int]string{}
 	for _, text := range o.versusFlags {
 		words := run.Words(text)
-		name := endpoint.RemoveSecrets(strings.Join(tables.WithoutSecrets(words), " "), words)
+		name := endpoint.RemoveSecrets(strings.Join(shell.WithoutSecrets(words), " "), words)
 		names[len(described)] = name
 		switch {
 		case len(words) == 0 || !strings.HasPrefix(words[0], "-"):

@@ -42,18 +42,14 @@ func (d noticeDefinition) isWarning() bool {
 	return len(d.call.Args) > 1 && types.ExprString(d.call.Args[1]) == "notice.Warning"
 }
 
-// noticeDefinitions returns those of the whole module. It also finds notices without a code.
+// noticeDefinitions returns those of the whole module.
 func noticeDefinitions(t *testing.T) (all []noticeDefinition) {
 	enterModule(t)
-	uncoded := regexp.MustCompile(`\b(rec|record)\.(Warnf|Notef)\(|\bresults\.Checks\b`)
 	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
 		source, err := os.ReadFile(path)
-		if within(filepath.ToSlash(path), "internal/app") && uncoded.Match(source) {
-			t.Errorf("%s adds a notice without a code: use notice.Define and Record.Notify", path)
-		}
 		if !bytes.Contains(source, []byte("notice.Define")) {
 			return err
 		}

@@ -133,7 +133,7 @@ func mover(r *results.Record) string {
 		return ""
 	}
 	rules, _, _ := strings.Cut(m.Mover, ",")
-	return cmp.Or(rules, "older")
+	return rules
 }
 
 // pause returns the longest pause of a migrating slot, or else that of any event.

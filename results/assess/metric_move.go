@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"slotbench/internal/base/lists"
-	"slotbench/internal/load/timeline"
 	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
@@ -79,39 +77,6 @@ func whyMoreMoved(r *results.Record, metric string) string {
 }
 
 func causedMoved(m results.Migration) bool { return m.Redirects != nil && m.Redirects.Moved > 0 }
-
-// redirectsOutdated reports whether the first run has left redirected requests outside its
-// migration, whereas the second counts them in it.
-func redirectsOutdated(older, newer *results.Record) bool {
-	return slices.ContainsFunc(older.Migrations, func(m results.Migration) bool { return !m.WithRedirected && causedMoved(m) }) &&
-		slices.ContainsFunc(newer.Migrations, func(m results.Migration) bool { return m.WithRedirected })
-}
-
-// dilutedSamples is the number of response times for each request of a migration from which an
-// older record does not compare. Its p99 is then a p98.75 at best.
-const dilutedSamples = 1.25
-
-// countsLaterRequests reports whether the first run has clearly more response times in a migration
-// than requests were due in it, whereas the second leaves later requests out.
-func countsLaterRequests(older, newer *results.Record) bool {
-	withoutLater := func(m results.Migration) bool { return m.WithoutLater }
-	return slices.ContainsFunc(newer.Migrations, withoutLater) && isDiluted(older)
-}
-
-func isDiluted(r *results.Record) bool {
-	return slices.ContainsFunc(r.Events, func(e results.Event) bool {
-		m := MigrationOf(r, e)
-		return m != nil && !m.WithoutLater && e.During != nil && float64(e.During.Samples) > dilutedSamples*float64(e.During.Requests)
-	})
-}
-
-// MigrationOf returns the migration that an event made, or nil.
-func MigrationOf(rec *results.Record, e results.Event) *results.Migration {
-	if (!timeline.Kind(e.Kind).Has(timeline.MovesSlots) && e.Kind != "") || e.Outcome == results.EventNotReached {
-		return nil
-	}
-	return lists.Find(rec.Migrations, func(m *results.Migration) bool { return m.AtSeconds == e.AtSeconds })
-}
 
 // redirects returns the metric of the redirects of one move.
 func redirects(kind string, count func(moveRedirects) float64) *Metric {

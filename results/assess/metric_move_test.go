@@ -2,8 +2,10 @@ package assess
 
 import (
 	"math"
+	"strings"
 	"testing"
 
+	"slotbench/internal/base/lists"
 	"slotbench/results"
 )
 
@@ -54,32 +56,42 @@ func TestDataRateHasTheDoubtOfTheTime(t *testing.T) {
 	}
 }
 
-func TestRedirectsOfOlderRecords(t *testing.T) {
-	older, newer := movedRecord(), movedRecord()
-	older.Migrations[0].MovedOnce = nil
-	newer.Migrations[0].WithRedirected = true
-	newer.Migrations[1].WithRedirected = true
-	if a := Run(older); a.Figure("redirects.moved").Kind != AtLeast || a.Figure("redirects.ask").Kind != Measured {
+func TestTheMeanOfLegsIsALowerBoundOfMoved(t *testing.T) {
+	rec := movedRecord()
+	rec.Migrations[0].MovedOnce = nil
+	if a := Run(rec); a.Figure("redirects.moved").Kind != AtLeast || a.Figure("redirects.ask").Kind != Measured {
 		t.Error("the mean of all legs must be a lower bound for MOVED, and only for that")
-	}
-	for metric, differs := range map[string]bool{
-		"outside.p99": true, "during.p99": true, "redirects": true, "p99": false, "migration": false, "outside.throughput": false,
-	} {
-		m := Named(metric)
-		if why := m.MethodsDiffer(newer, older); (why != "") != differs || m.MethodsDiffer(older, older)+m.MethodsDiffer(newer, newer) != "" {
-			t.Errorf("%s: the methods differ: %q", metric, why)
-		}
 	}
 }
 
-func TestOlderRecordsCompareUnlessLaterRequestsDiluteTheirP99(t *testing.T) {
-	newer := movedRecord()
-	newer.Migrations[0].WithoutLater = true
-	for samples, differs := range map[int64]bool{1200: false, 1300: true} {
-		older := movedRecord()
-		older.Events = []results.Event{{AtSeconds: 1, During: &results.Window{Requests: 1000, Samples: samples}}}
-		if why := Named("during.p99").MethodsDiffer(newer, older); (why != "") != differs {
-			t.Errorf("%d response times for 1,000 requests: the methods differ: %q", samples, why)
+func TestAnotherMethodEndsOnlyItsMetrics(t *testing.T) {
+	metrics := []string{"p99", "migration", "migration.rate", "during.p99", "outside.p99", "outside.throughput", "redirects", "skew", "skew.keys"}
+	for method, want := range map[results.Method]string{
+		results.MethodMover:     "migration migration.rate during.p99 redirects",
+		results.MethodMoveStart: "during.p99",
+		results.MethodMoveEnd:   "",
+		results.MethodDuring:    "during.p99",
+		results.MethodRedirects: "during.p99 outside.p99 redirects",
+		results.MethodBytes:     "migration.rate",
+		results.MethodSkew:      "skew",
+		results.MethodKeySkew:   "skew.keys",
+	} {
+		a, b := movedRecord(), movedRecord()
+		for _, rec := range []*results.Record{a, b} {
+			rec.Methods = results.CurrentMethods()
+			rec.Migrations[0].Batch = 10
+			rec.Migrations[0].Mover = "groups"
+		}
+		ended := func() string {
+			return strings.Join(lists.Where(metrics, func(name string) bool { return Named(name).MethodsDiffer(a, b) != "" }), " ")
+		}
+		b.Methods[method]--
+		if got := ended(); got != want {
+			t.Errorf("another %s ends %q, want %q", method, got, want)
+		}
+		delete(b.Methods, method)
+		if got := ended(); got != "" {
+			t.Errorf("a run without a number for %s ends %q", method, got)
 		}
 	}
 }

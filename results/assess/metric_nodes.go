@@ -154,7 +154,7 @@ func judgeRoles(rec *results.Record) (found []finding) {
 // whyRoleIncomplete says why a metric by role may be higher by any amount, or returns "".
 func whyRoleIncomplete(rec *results.Record, metric *Metric) string {
 	for _, e := range rec.Events {
-		switch m := MigrationOf(rec, e); {
+		switch m := rec.MigrationOf(e); {
 		case m == nil || m.Slots == 0:
 		case m.Roles == nil:
 			return "a migration has no figures by role"

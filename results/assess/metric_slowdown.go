@@ -20,7 +20,7 @@ func slowdowns() []*Metric {
 func latencySlowdown(name string) *Metric {
 	inMigration := func(r *results.Record) (float64, bool) {
 		return largestOf(r.Events, func(e results.Event) *float64 {
-			if MigrationOf(r, e) == nil {
+			if r.MigrationOf(e) == nil {
 				return nil
 			}
 			return percentileIn(e.During, name)
@@ -66,7 +66,7 @@ func whyNoSlowdown(r *results.Record) string {
 		if isProgram(e) { // its outages are events too, but one that has caused neither may have done anything
 			return !slices.ContainsFunc(r.Events, isItsEffect)
 		}
-		return MigrationOf(r, e) == nil && !resizes(e)
+		return r.MigrationOf(e) == nil && !resizes(e)
 	}
 	switch {
 	case !migrated(r):
@@ -75,10 +75,8 @@ func whyNoSlowdown(r *results.Record) string {
 		return "the time outside the migrations includes another event"
 	case len(r.Phases) > 1 || (len(r.Phases) == 1 && r.Phases[0].LowPerSec != r.Phases[0].HighPerSec):
 		return "the target rate changed during the run"
-	case isDiluted(r):
-		return "an older version of loadgen counted later requests as in the migration"
 	}
-	return ""
+	return r.Methods.WhyOutdated(results.MethodDuring)
 }
 
 // ratioCaveats returns the caveats of both parts of a ratio.

@@ -31,7 +31,7 @@ func OutcomesBeforeMigration(rec *results.Record) []results.OutcomeCount {
 func movingEvents(rec *results.Record) (moving []results.Event) {
 	var seen []int
 	for i, e := range rec.Events {
-		if MigrationOf(rec, e) == nil || e.During == nil {
+		if rec.MigrationOf(e) == nil || e.During == nil {
 			continue
 		}
 		if e.CausedBy > 0 && e.CausedBy <= len(rec.Events) {

@@ -1,26 +1,18 @@
 package assess
 
 import (
-	"slices"
-
 	"slotbench/internal/base/notice"
 	"slotbench/results"
 )
 
 const connectionsRefused notice.Code = "connections_refused"
 
-// explanatory holds warnings that name metrics only in older records. They tell why a value
-// is what it is, and the target has earned that value.
-var explanatory = []notice.Code{
-	"server_forked", "server_full_sync", "server_rewrote_aof", "proxy_closed_connections", "pause_probe_keys_left", connectionsRefused,
-}
-
 // judgeWarnings widens the range of each metric that a warning of the run names, unless a
 // rule has found the same in the record's numbers.
 func (a *Assessment) judgeWarnings(rec *results.Record) (found []finding) {
 	for _, n := range rec.Notices.Serious() {
 		derived := a.has(func(f finding) bool { return f.Code == n.Code })
-		if len(n.Metrics) > 0 && !derived && !slices.Contains(explanatory, n.Code) {
+		if len(n.Metrics) > 0 && !derived {
 			cause, leaves := effectOf(n, rec)
 			found = append(found, finding{Notice: n, cause: cause, leaves: leaves.on(n.Metrics...)})
 		}

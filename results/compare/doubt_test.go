@@ -51,6 +51,9 @@ func crowded(waited *float64) func(*results.Record) {
 	return func(r *results.Record) {
 		closedLoop(r)
 		r.Environment.OthersShare, r.Environment.PressureShare, r.Environment.WaitShare = 0.5, 0.6, waited
+		if waited != nil {
+			r.Environment.Waits = &results.CPUWaits{OthersShare: *waited}
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -21,8 +22,8 @@ func TestRunNotices(t *testing.T) {
 		return func(r *results.Record) { r.Notify(evicted.New(text), evicted.New("so did another node")) }
 	}
 	old := func(r *results.Record) {
-		r.Warnf("the server forked %d times", r.Config.Seed)
-		r.Notef("a note")
+		r.Notify(notice.FromSentences(notice.Warning, fmt.Sprintf("the server forked %d times", r.Config.Seed))...)
+		r.Notify(notice.FromSentences(notice.Note, "a note")...)
 	}
 	fails := func(r *results.Record) {
 		r.Verdict = results.Verdict{Status: results.Errors, Reasons: []string{"3 of 1000 requests failed"}}

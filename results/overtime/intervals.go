@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"slotbench/results"
-	"slotbench/results/assess"
 )
 
 // minCovered is the share of the last interval that must have been under load
@@ -40,9 +39,8 @@ func End(rec *results.Record) float64 {
 }
 
 // EventEnd returns the second at which an event ended. Several moves back and forth end with the last.
-// In older records, the event of a migration may include the checks after it.
 func EventEnd(rec *results.Record, e results.Event) float64 {
-	if m := assess.MigrationOf(rec, e); m != nil && m.Legs == 0 && m.Error == "" && !m.WithoutLater {
+	if m := rec.MigrationOf(e); m != nil && m.Legs == 0 && m.Error == "" && rec.Methods.Outdated(results.MethodMoveEnd) {
 		return e.AtSeconds + m.Seconds
 	}
 	return e.AtSeconds + e.Seconds

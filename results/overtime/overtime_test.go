@@ -39,6 +39,7 @@ func migrating(at, seconds float64) *results.Record {
 		Events:     []results.Event{{AtSeconds: -1}, {Name: "migration", AtSeconds: at, Seconds: seconds + 1}},
 		Migrations: []results.Migration{{AtSeconds: at, Seconds: seconds}},
 	}
+	rec.Methods = results.Methods{results.MethodMoveEnd: 1} // its event includes the checks
 	for from := 0.0; from < 20; from += 2 {
 		i := results.Interval{AtSeconds: from, Seconds: 2, Requests: 200, P99US: 100}
 		if from >= at && from < at+seconds {
@@ -88,7 +89,7 @@ func TestCPUSecondsOfANodeThatWasAway(t *testing.T) {
 
 func TestAMigrationEndsAtItsLastHandover(t *testing.T) {
 	e := results.Event{Kind: "migrate", AtSeconds: 1, Seconds: 4}
-	rec := &results.Record{Migrations: []results.Migration{{AtSeconds: 1, Seconds: 3, WithoutLater: true}}}
+	rec := &results.Record{Migrations: []results.Migration{{AtSeconds: 1, Seconds: 3}}}
 	if end := EventEnd(rec, e); end != 5 {
 		t.Errorf("it ends at %g s, want 5: the checks between its slots are no migration time, but delay its end", end)
 	}

@@ -12,7 +12,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
-	"slotbench/results/assess"
 )
 
 // SystemsID identifies the section of Systems.
@@ -95,7 +94,7 @@ func anchorOf(rec *results.Record, events []results.Event) *results.Event {
 	}
 	disturbs := func(e *results.Event) bool {
 		kind := timeline.Kind(e.Kind)
-		return kind.Has(timeline.MovesSlots) || kind.Has(timeline.Interrupts) || assess.MigrationOf(rec, *e) != nil
+		return kind.Has(timeline.MovesSlots) || kind.Has(timeline.Interrupts) || rec.MigrationOf(*e) != nil
 	}
 	return cmp.Or(lists.Find(events, disturbs), &events[0])
 }
@@ -133,7 +132,7 @@ func (r shownRun) eventText() string {
 		return "none; 0 is at " + human.Seconds(r.zero)
 	}
 	text := human.Clean(r.anchor.Name) + " at " + human.Seconds(r.zero)
-	if m := assess.MigrationOf(r.record, *r.anchor); m != nil && m.Legs > 1 {
+	if m := r.record.MigrationOf(*r.anchor); m != nil && m.Legs > 1 {
 		text += fmt.Sprintf(", %d moves back and forth", m.Legs)
 	}
 	return text

@@ -24,7 +24,7 @@ func contender(name string, n int, slower float64) compare.Side {
 	s := compare.Side{Name: name}
 	for i := range n {
 		rec := full()
-		rec.Checks = nil
+		rec.Notices = nil
 		rec.Started = rec.Started.Add(time.Duration(i)*time.Minute + time.Duration(len(name))*time.Second)
 		rec.Config.Target, rec.Config.Seed, rec.Config.RateFrom, rec.Probe = name, uint64(i), "given", nil
 		rec.Target.Product, rec.Target.Version = strings.TrimPrefix(name, "local:"), "7.0.15"

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
@@ -25,7 +26,7 @@ func ComparisonRows(c *compare.Comparison) (rows []tables.Row) {
 	}
 	if !isMeasured(c) {
 		return lists.Map(c.Unmeasured, func(u compare.Unmeasured) tables.Row {
-			return tables.Row{Heading: tables.WithoutSecret(u.Name), Fields: unmeasuredSummary(c, u)}
+			return tables.Row{Heading: shell.WithoutSecret(u.Name), Fields: unmeasuredSummary(c, u)}
 		})
 	}
 	h := comparisonHeadline(c)

@@ -6,11 +6,13 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 	"unicode/utf8"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/testkit"
 	"slotbench/internal/text/output"
 	"slotbench/results"
@@ -50,16 +52,15 @@ func full() *results.Record {
 			{Addr: "127.0.0.1:7003", Slots: 5461, SlotsStart: 5461, Keys: 33_397, KeysStart: 33_397, Ops: 65_308, OpsShare: 0.3264, CPUSeconds: new(2.28), RSSBytes: new(int64(60_800_000)), Response: spread(65_308, 189), Service: spread(65_308, 131)},
 		},
 		Integrity: &results.Integrity{Slots: 100, Keys: 1401, Stamped: 1401},
-		Checks: []results.Check{
-			{Level: results.LevelNote, Text: "the time series has 100 pieces"},
-			{Level: results.LevelWarning, Text: "servers and client share this machine: they take CPU from each other"},
-		},
+		Notices: slices.Concat(
+			notice.FromSentences(notice.Note, "the time series has 100 pieces"),
+			notice.FromSentences(notice.Warning, "servers and client share this machine: they take CPU from each other"),
+		),
 	}
 	for _, name := range []string{"GET", "SET"} {
 		rec.Operations = append(rec.Operations, results.Operation{Name: name, Requests: 100_052, OpsPerSec: 10_003.2, Response: spread(100_052, 188), Service: spread(100_052, 131)})
 	}
 	rec.Skew = results.Skew{
-		Method:    results.SkewOfSlotMap,
 		Keys:      results.NodeSkew{MaxOverMean: 1.0381, BandLow: 1.001, BandHigh: 1.0092, Nodes: 3, Total: 100_000},
 		Ops:       results.NodeSkew{MaxOverMean: 1.0311, BandLow: 1.0008, BandHigh: 1.0061, Nodes: 3, Total: 200_104},
 		Slots:     make([]int64, 16384),
@@ -134,7 +135,7 @@ func interrupted() *results.Record {
 		n := rec.Nodes[i%3]
 		n.Ops += int64(i)
 		rec.Nodes = append(rec.Nodes, n)
-		rec.Checks = append(rec.Checks, results.Check{Level: results.LevelNote, Text: "remark, with \"quotes\",\nand a second line"})
+		rec.Notify(notice.FromSentences(notice.Note, "remark, with \"quotes\",\nand a second line")...)
 	}
 	return rec
 }
@@ -146,7 +147,7 @@ func attached() *results.Record {
 	rec.Config.MigrateSlots, rec.Config.MigrateAtShare = 0, 0
 	rec.Config.Target, rec.Config.RateFrom = "redis://10.0.0.5:6379", "given"
 	rec.Target = results.Target{Product: "Redis", Version: "7.0.15", Mode: "standalone"}
-	rec.Probe, rec.Migrations, rec.Integrity, rec.Checks = nil, nil, nil, nil
+	rec.Probe, rec.Migrations, rec.Integrity, rec.Notices = nil, nil, nil, nil
 	rec.Totals.Redirects, rec.Totals.Redirected = nil, nil
 	rec.Nodes = []results.Node{{Addr: "10.0.0.5:6379", Slots: 16384, SlotsStart: 16384, Keys: 100_000, KeysStart: 100_000, Ops: 200_104, OpsShare: 1, Service: spread(200_104, 131)}}
 	rec.Skew.Ops = results.NodeSkew{MaxOverMean: 1, Nodes: 1, Total: 200_104}

@@ -132,7 +132,7 @@ func TestHintAtARealMove(t *testing.T) {
 	for want, change := range map[string]func(*results.Record){
 		"loadgen migrate local:redis --bytes 100mb --slots 1000": func(*results.Record) {},
 		`loadgen migrate 'local:redis --server-arg "requirepass SECRET" --nodes=4' --bytes 100mb --slots 1000`: func(r *results.Record) {
-			r.Command = []string{"loadgen", "run", "--rate", "5k", "--server-arg", "requirepass abc"}
+			r.Command = []string{"loadgen", "run", "--rate", "5k", "--server-arg", "requirepass SECRET"}
 			r.Config.SystemFlags = []string{"--nodes=4", "--migrate", "100"}
 		},
 		"loadgen migrate redis://db:6379 --bytes 100mb --slots 1000 --rate 500 --preload-rate 2k --allow-data": func(r *results.Record) {

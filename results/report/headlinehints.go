@@ -82,7 +82,7 @@ func movedBy(rec *results.Record, strategy string) bool {
 // among their own flags. It returns nil if one of them is no argument of the line.
 func withAtomicSystems(line shell.Line, records []*results.Record) shell.Line {
 	for _, rec := range records {
-		system := append([]string{rec.Config.Target}, tables.WithoutSecrets(rec.Config.SystemFlags)...)
+		system := append([]string{rec.Config.Target}, rec.Config.SystemFlags...)
 		at := slices.IndexFunc(line, func(arg string) bool {
 			words, _ := shell.Split(arg)
 			return slices.Equal(words, system)
@@ -160,14 +160,14 @@ var systemFlags = []string{
 	"user", "password-file", "map", "tls-ca", "tls-cert", "tls-key", "tls-server-name", "tls-skip-verify",
 }
 
-// systemWords returns those flags of a run as they were typed, without the secrets of older records.
+// systemWords returns those flags of a run as they were typed.
 func systemWords(rec *results.Record) (words []string) {
 	for _, f := range rec.GivenFlags() {
 		if slices.Contains(systemFlags, f.Name) {
 			words = append(words, f.Words...)
 		}
 	}
-	return tables.WithoutSecrets(words)
+	return words
 }
 
 // quotedWithin quotes a word of a system that is itself in single quotes.

@@ -171,7 +171,7 @@ func sampleName(prefix string) string {
 
 // hasOtherEvents reports whether a run has events that are no migrations.
 func hasOtherEvents(rec *results.Record) bool {
-	return slices.ContainsFunc(rec.Events, func(e results.Event) bool { return assess.MigrationOf(rec, e) == nil })
+	return slices.ContainsFunc(rec.Events, func(e results.Event) bool { return rec.MigrationOf(e) == nil })
 }
 
 // slowestInsteadOfP99 returns the maximum during events that were too short for a p99. Otherwise it is not Known.

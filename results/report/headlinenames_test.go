@@ -112,6 +112,18 @@ func TestMarkdownEndsWithTheCommand(t *testing.T) {
 	for _, rec := range c.Sides[1].Records() {
 		rec.Config.ServerArgs = []string{"tls-key-file-pass hunter2"}
 	}
+	for _, rec := range slices.Concat(c.Sides[0].Records(), c.Sides[1].Records()) {
+		rec.Schema = 1 // which may hold secrets
+		stored, err := results.Marshal(rec)
+		if err != nil {
+			t.Fatal(err)
+		}
+		read, err := results.Unmarshal(stored)
+		if err != nil {
+			t.Fatal(err)
+		}
+		*rec = *read
+	}
 	if err := Comparison(&out, FormatMarkdown, c, Options{}); err != nil {
 		t.Fatal(err)
 	}

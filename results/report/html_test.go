@@ -94,7 +94,7 @@ func TestPageEscapesText(t *testing.T) {
 	rec.Name, rec.Target.Version, rec.Verdict.Reasons = bad, bad, []string{bad}
 	rec.Partial, rec.Command, rec.Config.Target = bad, []string{bad}, bad
 	rec.Operations[0].Name, rec.Nodes[0].Addr, rec.Events[0].Detail = bad, bad, bad
-	rec.Skew.HottestTags[0].Tag, rec.Checks[0].Text = bad, bad
+	rec.Skew.HottestTags[0].Tag, rec.Notices[0].Text = bad, bad
 	rec.Config.Workload = map[string]any{bad: bad}
 	rec.Target.Settings = map[string]string{bad: bad}
 	page := pageOf(t, rec, rec)

@@ -9,7 +9,6 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/assess"
 	"slotbench/results/tables"
 )
 
@@ -202,7 +201,7 @@ func timeText(m *results.Migration) string {
 // tookText returns the duration of an event. That of a migration is its migration time, without
 // the checks before and after it, and without further moves.
 func tookText(rec *results.Record, e results.Event) string {
-	if m := assess.MigrationOf(rec, e); m != nil && m.Error == "" {
+	if m := rec.MigrationOf(e); m != nil && m.Error == "" {
 		return timeText(m)
 	}
 	return human.Seconds(e.Seconds)

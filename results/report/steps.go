@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/assess"
 )
 
 // step is a row in the tables of events. The record lists what a program has caused as further
@@ -80,7 +79,7 @@ func (s step) effectsText(rec *results.Record) string {
 	var parts []string
 	slots := 0
 	for _, e := range s.effects {
-		switch m := assess.MigrationOf(rec, *e); {
+		switch m := rec.MigrationOf(*e); {
 		case m != nil:
 			slots += m.Slots
 		case e.Successor != "":
@@ -115,7 +114,7 @@ func (s step) lostText(rec *results.Record) string {
 	var sum *int64
 	bound := false
 	for _, e := range events {
-		m, outage := assess.MigrationOf(rec, *e), orZero(e.Outage)
+		m, outage := rec.MigrationOf(*e), orZero(e.Outage)
 		if outage.LostWritesShared && outage.SplitWrites == nil {
 			return sharedLossText(&outage)
 		}

@@ -60,7 +60,7 @@ func TestSummaryShowsEmptyReplies(t *testing.T) {
 // migrated returns a default run with all that a real record has about its migration.
 func migrated() *results.Record {
 	rec := full()
-	rec.Checks = nil
+	rec.Notices = nil
 	rec.Migrations[0].Legs = 3
 	rec.Migrations[0].MovedOnce = new(int64(44))
 	rec.Outside = new(rec.Totals.Response)

@@ -6,7 +6,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/tablefit"
 	"slotbench/results"
-	"slotbench/results/assess"
 )
 
 // outageSection shows the load before, during and after the worst outage. A period without
@@ -44,7 +43,7 @@ func summaryEventsSection(rec *results.Record, width int) human.Section {
 			worstRow = len(t.Rows)
 		}
 		switch {
-		case len(rec.Events) == 1 && (worst != nil || (e.Error == "" && assess.MigrationOf(rec, e) != nil)):
+		case len(rec.Events) == 1 && (worst != nil || (e.Error == "" && rec.MigrationOf(e) != nil)):
 		case e.Outcome == results.EventNotReached && e.Detail != "": // it was skipped, as a warning says
 		case e.Outcome == results.EventNotReached:
 			s.Notes = append(s.Notes, human.Item(name+": not reached before the run ended"))

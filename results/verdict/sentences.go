@@ -141,7 +141,7 @@ func adviceFor(rec *results.Record, code string) string {
 		return "lengthen the load; without --duration, -n or phases, it waits for the last event"
 	case code == messagesLost:
 		return "lower the load, or accept some losses with a gate such as 'lost < 1%'"
-	case code == requestsFailed && rec.ErrorReplies() == "":
+	case code == requestsFailed && rec.ErrorExamples == "":
 		return "the report has the errors by kind and operation"
 	case status == results.Errors, !slices.Contains(ofTheMeasurement, code) && code != "":
 		return ""

@@ -88,7 +88,7 @@ func (e *engine) calibrationConfig() *results.CalibrationFile {
 	sum := sha256.Sum256(mustJSON(fields))
 	env := e.rec.Environment
 	c := &results.CalibrationFile{
-		Schema: results.Schema, Tool: buildinfo.Version(), Driver: e.Driver,
+		Schema: results.CalibrationSchema, Tool: buildinfo.Version(), Driver: e.Driver,
 		Machine:  fmt.Sprintf("%s, %d CPUs, %s %s", env.CPUModel, env.CPUs, env.OS, env.Kernel),
 		Workload: e.Name, WorkloadSum: hex.EncodeToString(sum[:8]),
 		Nodes: len(e.target.Topology.Nodes), Connections: e.shape.connections, Pipeline: e.Pipeline, Threads: e.Threads, CPUs: e.ClientCPUs,

@@ -9,8 +9,8 @@ import (
 	"slotbench/internal/app/engine/progress"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
-	"slotbench/results/tables"
 	"slotbench/targets"
 )
 
@@ -65,7 +65,7 @@ func withoutSecrets(options map[string]any) map[string]any {
 		case map[string]any:
 			shown[name] = withoutSecrets(value)
 		default:
-			if typed := fmt.Sprint(name, "=", value); tables.WithoutSecret(typed) != typed {
+			if typed := fmt.Sprint(name, "=", value); shell.WithoutSecret(typed) != typed {
 				shown[name] = "SECRET"
 			}
 		}

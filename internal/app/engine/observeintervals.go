@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"slices"
 	"sync"
 	"time"
 
@@ -38,7 +37,6 @@ func observeIntervals(_ context.Context, e *engine, m *measurement) (observer, e
 		return observer{}, nil
 	}
 	known := *e.rec
-	known.Checks = slices.Clone(known.Checks)
 	known.Measured = time.Now()
 	known.Totals.AtSaturation = e.shape.saturates()
 	f := &intervalFile{log: m.recorder.LogIntervals(file, &known), file: file}

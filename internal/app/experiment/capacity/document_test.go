@@ -20,7 +20,7 @@ func planted(name string, capacity float64) Record {
 	return Record{
 		System: name, Curve: []results.CapacityTrial{trial(900, false), trial(100, false), trial(400, true)},
 		Capacity: &results.Capacity{
-			Schema: results.Schema, Objective: "p99<2ms",
+			Schema: results.CapacitySchema, Objective: "p99<2ms",
 			Idle:   results.CapacityFinding{PerSec: capacity, Searches: []float64{capacity}},
 			During: &results.CapacityFinding{PerSec: capacity / 2, Searches: []float64{capacity / 2}},
 		},

@@ -89,7 +89,7 @@ func (r *Report) JSON() any {
 		systems[i].Notices = systems[i].allNotices()
 	}
 	if r.several {
-		return several{results.Schema, systems, r.Notices()}
+		return several{results.CapacitySchema, systems, r.Notices()}
 	}
 	return systems[0]
 }
@@ -138,8 +138,8 @@ func read(dir string) (experiment.Report, error) {
 		if s.IterationShare == 0 {
 			s.SetIterationShare(countedIterationShare(s.Trials))
 		}
-		if s.Schema < 1 || s.Schema > results.Schema {
-			return nil, app.Usagef("%s: schema %d: this program reads 1 to %d", path, s.Schema, results.Schema)
+		if s.Schema < 1 || s.Schema > results.CapacitySchema {
+			return nil, app.Usagef("%s: schema %d: this program reads 1 to %d", path, s.Schema, results.CapacitySchema)
 		}
 	}
 	return found, nil

@@ -20,8 +20,8 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/shell"
 	"slotbench/results/compare"
-	"slotbench/results/tables"
 	"slotbench/targets"
 )
 
@@ -263,7 +263,7 @@ func (e *Experiment) options(s System, strategy string) run.Options {
 // folderName returns how the folders of a system's runs with a strategy begin.
 func folderName(name, strategy string) string {
 	const most = 150 // of a name, which may have long paths
-	name = rundir.FileName(tables.WithoutSecret(name))
+	name = rundir.FileName(shell.WithoutSecret(name))
 	return name[max(0, len(name)-most):] + "-" + strategy
 }
 

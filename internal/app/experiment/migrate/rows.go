@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -50,7 +51,7 @@ func rowsOf(size shape, compared *versus.Report) []row {
 			r.Error = side.Failure
 		}
 		r.Notices = notice.Merge(r.Failure(), r.Notices)
-		r.compared.Heading = tables.WithoutSecret(side.Name)
+		r.compared.Heading = shell.WithoutSecret(side.Name)
 		if summaries != nil {
 			r.compared = summaries[i]
 		}
@@ -73,7 +74,7 @@ func progressOf(runs []compare.Run) string {
 
 // systemOf returns the target of a run with its own flags.
 func systemOf(rec *results.Record) string {
-	return strings.Join(append([]string{rec.Config.Target}, tables.WithoutSecrets(rec.Config.SystemFlags)...), " ")
+	return strings.Join(append([]string{rec.Config.Target}, rec.Config.SystemFlags...), " ")
 }
 
 // object returns the row for JSON: the Move, and the columns of its comparison that the Move lacks.

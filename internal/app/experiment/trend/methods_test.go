@@ -35,7 +35,7 @@ func TestAnotherMethodEndsOnlyItsMetrics(t *testing.T) {
 		change      func(rec *results.Record)
 		ends, keeps string
 	}{
-		"mover": {func(rec *results.Record) { rec.Migrations[0].Mover = "groups" }, "migration", "p99"},
+		"mover": {func(rec *results.Record) { rec.Methods[results.MethodMover]++ }, "migration", "p99"},
 		"search for connections": {func(rec *results.Record) {
 			rec.Config.StartConnections = 50
 			rec.Config.Connections = 200
@@ -46,7 +46,8 @@ func TestAnotherMethodEndsOnlyItsMetrics(t *testing.T) {
 			rec.Config.Connections = 50
 			rec.Config.RatePerSec = 1000
 			rec.Probe = &results.Phase{OpsPerSec: 2500}
-			rec.Migrations = []results.Migration{{Batch: 100, Seconds: 1}}
+			rec.Methods = results.CurrentMethods()
+			rec.Migrations = []results.Migration{{Batch: 100, Mover: "groups", Seconds: 1}}
 			rec.Nodes = []results.Node{{RSSBytes: new(int64(1e6))}}
 			if night == 10 {
 				c.change(rec)

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/shell"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/facets"
 	"slotbench/results/sent"
-	"slotbench/results/tables"
 )
 
 // labels words the value of a facet for each of the parts into which it has divided some runs.
@@ -24,7 +24,7 @@ func labels(path string, parts [][]member) []string {
 		}
 	}
 	return lists.Map(parts, func(part []member) string {
-		value := tables.WithoutSecret(part[0].values[path])
+		value := shell.WithoutSecret(part[0].values[path])
 		switch {
 		case path == namePath:
 			return assess.TestName(value)
