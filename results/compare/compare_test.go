@@ -151,7 +151,7 @@ func TestSeveralSides(t *testing.T) {
 		many = append(many, side(string(rune('A'+i)), 1, 1))
 	}
 	if got := comparison(t, many...); len(got.Among) != maxAmong*(maxAmong-1)/2 || !got.Notices.Has(tooManySides) {
-		t.Errorf("%d pairs of %d sides; warnings %q", len(got.Among), len(many), got.Warnings)
+		t.Errorf("%d pairs of %d sides; warnings %q", len(got.Among), len(many), got.Notices.Texts())
 	}
 }
 
@@ -212,7 +212,7 @@ func TestWarnings(t *testing.T) {
 		}
 		code, fact, _ := strings.Cut(want, ": ")
 		c := comparison(t, side("A", 5, 1), b)
-		if !slices.Equal(c.Notices.Codes(), []string{code}) || !strings.Contains(c.Warnings[0], fact) {
+		if !slices.Equal(c.Notices.Codes(), []string{code}) || !strings.Contains(c.Notices.Texts()[0], fact) {
 			t.Errorf("got %+v, want %s", c.Notices, want)
 		}
 	}
@@ -222,8 +222,8 @@ func TestWarnings(t *testing.T) {
 	if got := comparison(t, side("A", 5, 1), mixed).Notices; !got.Has(runsDiffer) || !got.Has(runsLeftOut) {
 		t.Errorf("got %+v for another pipeline and a partial run", got)
 	}
-	if c := comparison(t, side("A", 5, 1), side("B", 5, 1)); len(c.Warnings) != 0 || len(c.Differs) != 1 {
-		t.Errorf("two targets: warnings %q, differs %q", c.Warnings, c.Differs)
+	if c := comparison(t, side("A", 5, 1), side("B", 5, 1)); len(c.Notices.Texts()) != 0 || len(c.Differs) != 1 {
+		t.Errorf("two targets: warnings %q, differs %q", c.Notices.Texts(), c.Differs)
 	}
 }
 

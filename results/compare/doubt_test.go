@@ -209,7 +209,7 @@ func TestStallInOneRun(t *testing.T) {
 		}
 		named := slices.ContainsFunc(c.Notices, func(n notice.Notice) bool { return states(n, stallInFewRuns, "B0") })
 		if named != (stalled > 0) {
-			t.Errorf("%d runs with a stall: warnings %q", stalled, c.Warnings)
+			t.Errorf("%d runs with a stall: warnings %q", stalled, c.Notices.Texts())
 		}
 	}
 }

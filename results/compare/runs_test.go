@@ -56,6 +56,6 @@ func TestRunNotices(t *testing.T) {
 	}
 	c := comparison(t, a, b)
 	if !slices.ContainsFunc(c.Notices, got[1].Same) || !strings.Contains(c.Against[0].Claim, "OOM") {
-		t.Errorf("the comparison has the warnings %q, and no conclusion because %s", c.Warnings, c.Against[0].Claim)
+		t.Errorf("the comparison has the warnings %q, and no conclusion because %s", c.Notices.Texts(), c.Against[0].Claim)
 	}
 }

@@ -53,7 +53,6 @@ func Suite(tests []Test, o Options) (*Comparison, error) {
 	suite.Tests = each
 	suite.Gates = gates
 	suite.Notices = noticesOfTests(each)
-	suite.Warnings = append([]string{}, suite.Notices.Texts()...)
 	return &suite, nil
 }
 
@@ -79,7 +78,6 @@ func compareTest(t Test, o Options) (*Comparison, error) {
 		Sides: []Summary{}, Differs: []string{}, Differences: []Difference{}, Against: []Pair{}, Among: []Pair{},
 	}
 	c.Notices = c.failureNotices(sides)
-	c.Warnings = c.Notices.Texts()
 	return c, nil
 }
 

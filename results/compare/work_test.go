@@ -163,7 +163,7 @@ func TestRunsThatUseUpTheDataGiveOnlyBounds(t *testing.T) {
 		c := comparison(t, drained)
 		gates := c.Judge(gatesOf(t, "throughput > 100", "p99 < 1s", "max < 1s"))
 		if kind := c.Sides[0].Figure("throughput").Kind; kind != assess.AtMost || !c.Notices.Has(dataDiffers) {
-			t.Errorf("%d runs: the throughput is %s, with the warnings %q", runs, kind, c.Warnings)
+			t.Errorf("%d runs: the throughput is %s, with the warnings %q", runs, kind, c.Notices.Texts())
 		}
 		if slices.ContainsFunc(gates, func(g GateResult) bool { return g.Outcome != CannotTell }) {
 			t.Errorf("%d runs: got %+v", runs, gates)
@@ -171,7 +171,7 @@ func TestRunsThatUseUpTheDataGiveOnlyBounds(t *testing.T) {
 	}
 	filling := comparison(t, changed(changed(side("A", 5, 1), 5, finding(1)), 1, finding(0)))
 	if got := filling.Judge(gatesOf(t, "throughput > 100"))[0]; got.Outcome != Held || filling.Notices.Has(dataDiffers) {
-		t.Errorf("runs that find more: %+v, with the warnings %q", got, filling.Warnings)
+		t.Errorf("runs that find more: %+v, with the warnings %q", got, filling.Notices.Texts())
 	}
 }
 
@@ -200,7 +200,7 @@ func TestASideThatReadsLargerValuesOfAnotherIsNamed(t *testing.T) {
 	}
 	for replyBytes, want := range map[int64]bool{40: false, 4000: true} {
 		if c := comparison(t, reading("A", "32", replyBytes), reading("B", "4000", 4000)); c.Notices.Has(dataDiffers) != want {
-			t.Errorf("replies of %d B: got the warnings %q", replyBytes, c.Warnings)
+			t.Errorf("replies of %d B: got the warnings %q", replyBytes, c.Notices.Texts())
 		}
 	}
 }
@@ -214,6 +214,6 @@ func TestAppendedValuesAreNoSignOfSharedKeys(t *testing.T) {
 		})
 	}
 	if c := comparison(t, appending("A", "100"), appending("B", "1000")); c.Notices.Has(dataDiffers) {
-		t.Errorf("got the warnings %q", c.Warnings)
+		t.Errorf("got the warnings %q", c.Notices.Texts())
 	}
 }

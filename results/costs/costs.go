@@ -187,9 +187,8 @@ type OperatingCosts struct {
 	SlotCounts []SlotCountCost `json:"slot_counts,omitempty"`
 	// NodeTimeoutSeconds is the cluster-node-timeout of all systems; 0: not known.
 	NodeTimeoutSeconds float64 `json:"node_timeout_seconds,omitempty"`
-	// Notices holds what the runs of the tasks have noticed, and Warnings their texts.
-	Notices  results.Notices `json:"notices"`
-	Warnings []string        `json:"warnings,omitempty"`
+	// Notices holds what the runs of the tasks have noticed.
+	Notices results.Notices `json:"notices"`
 
 	Started time.Time `json:"started,omitzero"`
 	Tool    string    `json:"tool,omitempty"` // slotbench's version

@@ -36,7 +36,7 @@ func ComparisonSummary(w io.Writer, c *compare.Comparison, o Options) error {
 	among := amongSection(c)
 	among.Role = human.Detail
 	conclusions := h.conclusions(c)
-	warnings := h.screenNotices(comparisonNotices(c)).Where(func(n notice.Notice) bool {
+	warnings := h.screenNotices(c.Notices).Where(func(n notice.Notice) bool {
 		return !slices.ContainsFunc(conclusions, func(l human.Line) bool { return strings.Contains(l.Text, n.Text) })
 	})
 	return writeScreen(w, warnings, o, func(room squeeze) *human.Document {

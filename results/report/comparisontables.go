@@ -119,7 +119,7 @@ func noticesOfSide(c *compare.Comparison, side *compare.Summary) notice.List {
 	for i := range c.Sides {
 		ofAny = append(ofAny, ofRuns(&c.Sides[i])...)
 	}
-	return comparisonNotices(c).Where(func(n notice.Notice) bool {
+	return c.Notices.Where(func(n notice.Notice) bool {
 		isOthers := n.Subject != side.Name && (c.Side(n.Subject) != nil || n.Code == tables.SystemFailed.Code || n.Code == tables.TestMissing.Code)
 		return slices.ContainsFunc(own, n.Same) || (!isOthers && !slices.ContainsFunc(ofAny, n.Same))
 	})

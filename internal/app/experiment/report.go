@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
-	"time"
 
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/text/human"
@@ -67,20 +65,6 @@ func Finish(doc *human.Document, view output.View, dir string) *human.Document {
 		doc.Closing = doc.Closing[len(doc.Closing)-1:]
 	}
 	return doc
-}
-
-// MadeBy returns when and by which version the runs in a folder were made. Older
-// releases stored that only in the runs.
-func MadeBy(dir string) (started time.Time, tool string) {
-	var records []*results.Record
-	entries, _ := os.ReadDir(dir) // without runs, the report only lacks its date
-	for _, entry := range entries {
-		if record, err := results.ReadBrief(filepath.Join(dir, entry.Name(), results.RunFile)); err == nil {
-			records = append(records, record)
-		}
-	}
-	origin := tables.Origin(records...)
-	return origin.Time, origin.Version
 }
 
 // HasFiles reports whether Publish can store a report.

@@ -100,10 +100,10 @@ type Summary struct {
 	// may be missing on the target.
 	Unread []Unread `json:"unread,omitempty"`
 	// Lacks lists things other than keys of database 0 that clients may
-	// need but the target lacks. Warnings holds the texts of the notices that no
-	// other field explains.
+	// need but the target lacks. Warnings holds the texts of the notices that
+	// Options.Tell got during the copy.
 	Lacks    []Lack      `json:"target_lacks,omitempty"`
-	Warnings []string    `json:"warnings,omitempty"`
+	Warnings []string    `json:"-"`
 	Notices  notice.List `json:"notices"`
 	Log      string      `json:"log,omitempty"` // the path of the log
 }

@@ -144,7 +144,7 @@ func (l List) Where(keep func(Notice) bool) (kept List) {
 	return kept
 }
 
-// Texts returns the texts, for fields of released formats that hold only sentences.
+// Texts returns the text of each notice.
 func (l List) Texts() (texts []string) {
 	for _, n := range l {
 		texts = append(texts, n.Text)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/scripts/trials.d/trial"
@@ -117,10 +118,10 @@ func (r *round) rehearse(ctx context.Context, c *cluster) (p prediction, err err
 	line := fmt.Sprintf("loadgen rehearse %s --to %d --target local:%s --rate %d --max-memory %d --format json %s",
 		c.URL(), firstNodes+1, rehearsedOn[r.product], r.rate, r.megabytes*megabyte/memoryDivisor, r.flags)
 	var report struct {
-		Command string   `json:"command"`
-		Bytes   float64  `json:"moved_bytes"`
-		Methods []method `json:"methods"`
-		Doubts  []string `json:"doubts"`
+		Command string      `json:"command"`
+		Bytes   float64     `json:"moved_bytes"`
+		Methods []method    `json:"methods"`
+		Notices notice.List `json:"notices"`
 	}
 	result, err := trial.RunJSON(ctx, &report, r.shellLine(line)...)
 	if err := errors.Join(err, r.store("rehearsal", result)); err != nil {
@@ -131,7 +132,7 @@ func (r *round) rehearse(ctx context.Context, c *cluster) (p prediction, err err
 		return p, fmt.Errorf("the rehearsal recommends no command:\n%s", result.Stdout)
 	}
 	r.say("rehearsed in %s: %s", human.Seconds(result.Wall.Seconds()), report.Command)
-	for _, doubt := range report.Doubts {
+	for _, doubt := range report.Notices.Serious().Texts() {
 		r.say("%s", doubt)
 	}
 	return prediction{method: *recommended, command: report.Command, bytes: report.Bytes}, nil

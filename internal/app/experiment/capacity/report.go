@@ -23,14 +23,12 @@ const severalFile = "capacities.json"
 // Record is what is kept of one system.
 type Record struct {
 	*results.Capacity
-	System string                  `json:"system,omitempty"` // its name; older records have none
+	System string                  `json:"system,omitempty"` // its name, if known
 	Curve  []results.CapacityTrial `json:"curve,omitempty"`  // the trials for the curve, in their order
-	// ReachableKeys is the number of keys that the load can name. Older records have 0.
+	// ReachableKeys is the number of keys that the load can name, or 0 if it is unknown.
 	ReachableKeys int64 `json:"reachable_keys,omitempty"`
 	// Notices qualifies the capacity.
 	Notices notice.List `json:"notices"`
-	// Warnings holds the texts of what the preload and the clean-up have noticed.
-	Warnings []string `json:"warnings,omitempty"`
 }
 
 // several is the content of severalFile.
@@ -131,29 +129,10 @@ func read(dir string) (experiment.Report, error) {
 	if len(all.Systems) == 0 || slices.ContainsFunc(all.Systems, func(s Record) bool { return s.Capacity == nil }) {
 		return nil, app.Usagef("%s holds no result of a search", path)
 	}
-	for i, s := range all.Systems {
-		if s.Notices == nil { // an older file
-			all.Systems[i].Notices = notice.FromSentences(notice.Warning, s.Warnings...)
-		}
-		if s.IterationShare == 0 {
-			s.SetIterationShare(countedIterationShare(s.Trials))
-		}
+	for _, s := range all.Systems {
 		if s.Schema < 1 || s.Schema > results.CapacitySchema {
 			return nil, app.Usagef("%s: schema %d: this program reads 1 to %d", path, s.Schema, results.CapacitySchema)
 		}
 	}
-	return found, nil
-}
-
-// countedIterationShare returns the iterations for each request in the trials that passed. It stands for
-// Capacity.IterationShare in older files, whose workloads had no conditional steps.
-func countedIterationShare(trials []results.CapacityTrial) float64 {
-	var iterations, requests int64
-	for _, t := range trials {
-		if t.Passed && t.Iterations != nil {
-			iterations += t.Iterations.Count
-			requests += t.Requests
-		}
-	}
-	return float64(iterations) / float64(max(1, requests))
+	return found, found.upgrade(path)
 }

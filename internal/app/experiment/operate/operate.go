@@ -71,7 +71,6 @@ func (e *Experiment) Measure(ctx context.Context, runner *experiment.Runner) (*R
 	counts, countFailures := slotCountTable.Measure(ctx, runner, e.slotCountPoints(runner.Runner))
 	found.Costs.SlotCounts = counts
 	found.Costs.Notices = runner.Notices()
-	found.Costs.Warnings = found.Costs.Notices.Texts()
 	failure := experiment.Failure(ctx, createFailures, taskFailures, countFailures)
 	return found, errors.Join(failure, rundir.WriteJSON(runner.Path(costsFile), &found.Costs))
 }

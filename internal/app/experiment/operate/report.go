@@ -5,7 +5,6 @@ import (
 
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run/rundir"
-	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results/costs"
@@ -48,13 +47,9 @@ var Reader = experiment.Reader{
 	Holds: experiment.HoldsFile(costsFile),
 	Read: func(dir string) (experiment.Report, error) {
 		found := &Report{dir: dir}
-		err := rundir.ReadJSON(filepath.Join(dir, costsFile), &found.Costs)
-		if found.Costs.Notices == nil { // an older file
-			found.Costs.Notices = notice.FromSentences(notice.Warning, found.Costs.Warnings...)
+		if err := rundir.ReadJSON(filepath.Join(dir, costsFile), &found.Costs); err != nil {
+			return nil, err
 		}
-		if found.Costs.Started.IsZero() {
-			found.Costs.Started, found.Costs.Tool = experiment.MadeBy(dir)
-		}
-		return found, err
+		return found, found.upgrade()
 	},
 }

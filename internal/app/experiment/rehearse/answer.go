@@ -205,7 +205,7 @@ func (r *Report) instructions() []human.Line {
 	text := "Carry out the plan"
 	if len(r.Before) > 0 {
 		text = fmt.Sprintf("Start %s in cluster mode, and add each by its address%s:", human.Counted(len(r.Before), "empty server"), password)
-		lines = append(lines, human.Line{Text: text, Script: strings.Join(paced(r.Before), "\n")})
+		lines = append(lines, human.Line{Text: text, Script: strings.Join(r.Before, "\n")})
 		text = "Then carry out the plan"
 	}
 	if r.isPushed() && r.newNodes() > 0 {

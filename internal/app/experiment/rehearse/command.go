@@ -82,11 +82,11 @@ func (r *Report) joinCommands(cli, addr string) (commands []string) {
 const gossipWait = " && sleep 5"
 
 // paced returns commands that add nodes, with a wait after each but the last: analyze balance
-// waits by itself. Older reports have stored their commands without the waits.
+// waits by itself.
 func paced(commands []string) []string {
 	commands = slices.Clone(commands)
 	for i := range len(commands) - 1 {
-		commands[i] = strings.TrimSuffix(commands[i], gossipWait) + gossipWait
+		commands[i] += gossipWait
 	}
 	return commands
 }

@@ -1,10 +1,6 @@
 package rehearse
 
-import (
-	"slotbench/internal/base/lists"
-	"slotbench/internal/base/notice"
-	"slotbench/internal/text/human"
-)
+import "slotbench/internal/base/notice"
 
 // The doubts about a rehearsal. Each keeps a gate from holding.
 var (
@@ -22,10 +18,7 @@ var (
 	atomicUnmeasured   = notice.Define("rehearsal_atomic_unmeasured", notice.Warning)
 )
 
-// setNotices fills Notices and the released fields, from the report's doubts and from
-// what its runs have noticed.
+// setNotices fills Notices from the report's doubts and from what its runs have noticed.
 func (r *Report) setNotices(ofRuns notice.List) {
 	r.Notices = notice.Merge(r.doubts, r.ofPlan, ofRuns, r.Source.notes)
-	r.Doubts = lists.Map(r.doubts.Texts(), human.Clean)
-	r.Warnings = ofRuns.Texts()
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"slotbench/internal/app"
-	"slotbench/internal/app/analyze/plan"
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/openslot"
 	"slotbench/internal/base/lists"
@@ -46,7 +45,7 @@ type Report struct {
 	// Staying holds the keys that the plan leaves in place, since they are too big to move.
 	Staying []BigKey `json:"keys_that_stay"`
 	HotSlot *HotSlot `json:"hot_slot"` // null: none moves, or the requests are unknown
-	// EqualShares is what redis-cli --cluster rebalance would do instead; null in older files.
+	// EqualShares is what redis-cli --cluster rebalance would do instead; null if unknown.
 	EqualShares *EqualShares `json:"equal_shares"`
 
 	// Command carries the plan out. The commands in Before add the new nodes and their
@@ -75,10 +74,8 @@ type Report struct {
 	Rehearsal Setup   `json:"rehearsal"`
 	Network   Network `json:"network"`
 
-	Notices  notice.List          `json:"notices"`
-	Doubts   []string             `json:"doubts"`   // why all results may be wrong
-	Warnings []string             `json:"warnings"` // what the runs have noticed
-	Gates    []compare.GateResult `json:"gates"`
+	Notices notice.List          `json:"notices"`
+	Gates   []compare.GateResult `json:"gates"`
 
 	doubts notice.List // until the rehearsal is finished
 	ofPlan notice.List // what qualifies the plan, and not its rehearsal
@@ -231,14 +228,5 @@ func read(dir string) (experiment.Report, error) {
 	if r.Schema != schema {
 		return nil, app.Usagef("%s has schema %d, but this loadgen reads %d: use the version that wrote it", path, r.Schema, schema)
 	}
-	if r.Notices == nil { // an older file
-		r.Notices = notice.FromSentences(notice.Warning, slices.Concat(r.Doubts, r.Warnings)...)
-	}
-	if r.BalancedBy == nil { // an older file
-		r.BalancedBy = []string{plan.Bytes.String()}
-	}
-	if r.Started.IsZero() {
-		r.Started, r.Tool = experiment.MadeBy(dir)
-	}
-	return r, nil
+	return r, r.upgrade()
 }

@@ -25,13 +25,8 @@ func CompareStored(tests []compare.Test, warnings notice.List, names []string, p
 	if err != nil {
 		return nil, app.Usage(err)
 	}
-	addWarnings(c, warnings)
-	return &Report{Comparison: c, Sides: tests[0].Sides}, nil
-}
-
-func addWarnings(c *compare.Comparison, warnings notice.List) {
 	c.Notices = slices.Concat(warnings, c.Notices)
-	c.Warnings = slices.Insert(c.Warnings, 0, warnings.Texts()...)
+	return &Report{Comparison: c, Sides: tests[0].Sides}, nil
 }
 
 func compareTests(tests []compare.Test, primary *assess.Metric, gates []compare.Gate) (*compare.Comparison, error) {

@@ -71,7 +71,7 @@ func ReadSuite(dir string) (*Report, error) {
 		return nil, app.Usagef("%s: %w", dir, err)
 	}
 	left := contents{foreign: s.unlisted(dir)}
-	addWarnings(c, left.warnings())
+	c.Notices = slices.Concat(left.warnings(), c.Notices)
 	return &Report{Comparison: c, Folder: dir}, nil
 }
 
