@@ -18,7 +18,7 @@ type Calibration struct {
 	FloorP50US    float64   `json:"floor_p50_us"` // response time at the calibrated rate nearest to this run's
 	FloorP99US    float64   `json:"floor_p99_us"`
 	// FloorServiceMeanUS is the mean service time at the same rate. It is
-	// null for older calibrations, which did not store it.
+	// null if the calibration lacks it.
 	FloorServiceMeanUS *float64 `json:"floor_service_mean_us"`
 	// Floors holds the response time at each calibrated rate, for at most
 	// MaxCalibrationFloors rates.
@@ -71,8 +71,7 @@ type CalibrationFloor struct {
 	P99US      float64 `json:"p99_us"`
 	P999US     float64 `json:"p999_us"`
 	Samples    int64   `json:"samples"`
-	// The mean response and service times; null in older files, which did not
-	// store them.
+	// The mean response and service times; null if unknown.
 	MeanUS        *float64 `json:"mean_us"`
 	ServiceMeanUS *float64 `json:"service_mean_us"`
 }

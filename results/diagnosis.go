@@ -22,7 +22,7 @@ type Diagnosis struct {
 	Stalls      []Stall  `json:"stalls"`    // the longest MaxStalls, in the order of time
 	RuledOut    []string `json:"ruled_out"` // what every node counts, and none has counted
 	NotRead     []string `json:"not_read"`  // evidence that a node did not give, and why
-	// Began is the time from which Stall.AtSeconds counts. It is zero in older records.
+	// Began is the time from which Stall.AtSeconds counts. It is zero if unknown.
 	Began    time.Time     `json:"began,omitzero"`
 	Accounts []TimeAccount `json:"accounts,omitempty"` // of each node that answered INFO
 }

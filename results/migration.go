@@ -49,8 +49,7 @@ type Migration struct {
 	// cluster took at least: their number times the fastest.
 	RoundTripSeconds float64 `json:"round_trip_seconds,omitempty" csv:"-"`
 	// BytesMethod is "counted", or "estimated" if the load changed the keys, or if they were too
-	// many or too large to read whole. It is "" if Bytes is whatever the target has reported, as
-	// in records from older versions.
+	// many or too large to read whole. It is "" if Bytes is whatever the target has reported.
 	BytesMethod string `json:"bytes_method,omitempty" csv:"-"`
 	// LoadedLegs is set if the load ended after only so many legs. Seconds is then their median.
 	LoadedLegs int `json:"loaded_legs,omitempty" csv:"-"`
@@ -58,7 +57,7 @@ type Migration struct {
 	// faster, so it is then a lower bound.
 	OutlastedLoad bool `json:"outlasted_load,omitempty"`
 	// Phases divides the migration into its steps, in order. It is nil if
-	// no steps were reported, and in records from older versions.
+	// no steps were reported.
 	Phases []MigrationPhase `json:"phases,omitempty"`
 	// PhaseResolution is the resolution of the phase timings. It is 0 if the
 	// servers report the timings themselves.
@@ -71,9 +70,9 @@ type Migration struct {
 	// CPUSeconds is the processor time of all nodes during the migration.
 	// It is null if unknown.
 	CPUSeconds *float64 `json:"cpu_seconds,omitempty"`
-	// Roles is nil if somebody else moved the slots, and in records from older versions.
+	// Roles is nil if somebody else moved the slots.
 	Roles *Roles `json:"roles,omitempty" csv:"-"`
-	// Nodes is nil if no slot began to move or their owners are unknown, and in records from older versions.
+	// Nodes is nil if no slot began to move or their owners are unknown.
 	Nodes []MigrationNode `json:"nodes,omitempty" csv:"-"`
 
 	// The next four are set only if the run itself moved slots key by key.

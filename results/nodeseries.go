@@ -18,6 +18,6 @@ type NodeHistory struct {
 	CPUs           []*float64 `json:"cpus"` // that its process kept busy, without child processes
 	CommandsPerSec []*float64 `json:"commands_per_sec"`
 	MemoryBytes    []*float64 `json:"memory_bytes"` // used_memory
-	// Keys is nil if the node never told their number, and in records from older versions.
+	// Keys is nil if the node never told their number.
 	Keys []*float64 `json:"keys,omitempty"`
 }

@@ -9,7 +9,6 @@ type RunCounts struct {
 	MovedKeys   *int64   `json:"moved_keys"`            // likewise; also null if somebody else moved them
 	MovedBytes  *int64   `json:"moved_bytes,omitempty"` // likewise
 
-	// These are absent from the comparisons of older releases.
 	Nodes       int     `json:"nodes,omitempty"`        // at the start of the first run
 	Requests    int64   `json:"requests,omitempty"`     // in all runs
 	CheckedKeys int64   `json:"checked_keys,omitempty"` // read back, in all runs

@@ -37,7 +37,7 @@ type NodeSkew struct {
 	MaxOverMean float64 `json:"node_max_over_mean"`
 	// BandLow and BandHigh bound the range in which MaxOverMean would fall
 	// 95 % of the time if keys were assigned to slots at random, and all nodes had equally
-	// many slots; older records assume the actual numbers. For operations, it includes the chance in which
+	// many slots. For operations, it includes the chance in which
 	// keys the requests chose.
 	BandLow  float64 `json:"band_low"`
 	BandHigh float64 `json:"band_high"`

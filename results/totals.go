@@ -30,14 +30,14 @@ type Totals struct {
 
 	// WindowSeconds is the time in which the load was offered, and Late the number of
 	// successful requests that ended too long after it to count as throughput. Both
-	// are 0 in older records.
+	// are 0 if unknown.
 	WindowSeconds float64 `json:"window_seconds,omitempty"`
 	Late          int64   `json:"late,omitempty"`
 	// LimitedBy says what limited a closed loop: LimitedByServer, LimitedByClient, LimitedByEither,
-	// LimitedByConnections or LimitedByWaitTime. It is "" in an open loop, and in older records.
+	// LimitedByConnections or LimitedByWaitTime. It is "" in an open loop.
 	LimitedBy string `json:"limited_by,omitempty"`
 	// StallSeconds is the longest time without a successful reply in a closed loop, beyond a
-	// round trip. It is nil in an open loop, and in older records.
+	// round trip. It is nil in an open loop.
 	StallSeconds *float64 `json:"stall_seconds,omitempty" csv:"-"`
 	// WakeLag is how late the load generator ended the waits of its clients. It is nil without a wait time.
 	WakeLag *Latency `json:"wake_lag_us,omitempty" csv:"-"`
@@ -102,11 +102,11 @@ type Operation struct {
 	// Intervals is null for the operations of a phase, and for operations beyond
 	// the first MaxSeriesOps.
 	Intervals *OperationIntervals `json:"intervals"`
-	// The bytes of the requests and of their answers; 0 in older records.
+	// The bytes of the requests and of their answers; 0 if unknown.
 	BytesOut int64 `json:"bytes_out,omitempty"`
 	BytesIn  int64 `json:"bytes_in,omitempty"`
 	// Redirects is nil if none of its requests was redirected or the driver does not
-	// report redirects, and in older records.
+	// report redirects.
 	Redirects *Redirects `json:"redirects,omitempty" csv:"-"`
 }
 
@@ -120,7 +120,7 @@ type OperationIntervals struct {
 	// ResponseHDR holds the whole histogram of each interval, with 32 cells
 	// per power of two; "" if it is empty.
 	ResponseHDR []string `json:"response_hdr"`
-	// The bytes of the requests and of their answers; empty in older records.
+	// The bytes of the requests and of their answers; empty if unknown.
 	BytesOut []int64 `json:"bytes_out,omitempty"`
 	BytesIn  []int64 `json:"bytes_in,omitempty"`
 }

@@ -107,12 +107,12 @@ func isRun(path string) bool {
 }
 
 // analysesIn returns the reports that analyze --out has written to a folder, each as its files' path without
-// the extension. Releases before 0.16.0 wrote no gist, so a page with its JSON counts too.
+// the extension.
 func analysesIn(dir string) (stems []string) {
 	for _, path := range rundir.Below(dir, func(path string) bool { return strings.HasPrefix(filepath.Base(path), "analyze-") }) {
 		extension := filepath.Ext(path)
 		stem := strings.TrimSuffix(path, extension)
-		if extension == gist.Extension || (extension == ".html" && rundir.IsFile(stem+".json")) {
+		if extension == gist.Extension || isPageWithoutGist(path) {
 			stems = append(stems, stem)
 		}
 	}

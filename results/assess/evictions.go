@@ -7,7 +7,7 @@ import (
 	"slotbench/results"
 )
 
-// evictionCodes holds the notices on evictions, which older records have instead of a count.
+// evictionCodes holds the notices on evictions. A record may have one without a count.
 var evictionCodes = []notice.Code{"server_evicted", "preload_evicted", "cache_evicted"}
 
 // HasEvicted reports whether a node has evicted keys in a run.

@@ -57,7 +57,7 @@ func KnowsPreloadGrowth(r *results.Record) bool {
 }
 
 // WithoutPreloadGrowth returns a copy of a run whose memory per key is its growth up to the end. Every run has
-// that, so it compares with runs that lack the other: those of older releases, client libraries and agents.
+// that, so it compares with runs that lack the other: those of client libraries and agents, for example.
 func WithoutPreloadGrowth(r *results.Record) *results.Record {
 	whole := *r
 	whole.Nodes = slices.Clone(r.Nodes)
@@ -94,8 +94,7 @@ func drownedInBuffers(r *results.Record, gained int64) bool {
 // preloadConnections is the most connections that a preload opens to a node.
 const preloadConnections = 16
 
-// KnowsGrowth reports whether a record says what its nodes gained. Older records
-// do not.
+// KnowsGrowth reports whether a record says what its nodes gained.
 func KnowsGrowth(r *results.Record) bool {
 	return slices.ContainsFunc(r.Nodes, func(n results.Node) bool { return n.Growth != nil })
 }

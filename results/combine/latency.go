@@ -13,7 +13,7 @@ func MeanLatency(runs []Times) Pool {
 	return Mean(means, lists.Map(runs, func(t Times) float64 { return float64(t.Count) }))
 }
 
-// Latency returns the latency of all requests together. If a run lacks its histogram, as older ones may,
+// Latency returns the latency of all requests together. If a run lacks its histogram,
 // the mean and the percentiles are those of a typical run.
 func Latency(runs []Times) (all results.Latency) {
 	runs = lists.Where(runs, func(t Times) bool { return t.Count > 0 })

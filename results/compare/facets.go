@@ -42,7 +42,7 @@ func collectFacets(sides []Summary) map[string]*facetValues {
 		}
 	}
 	if model := all["CPU model"]; model != nil && slices.Contains(slices.Concat(model.values...), "") {
-		delete(all, "CPU model") // older records have none on arm64
+		delete(all, "CPU model") // an unknown model is no difference
 	}
 	return all
 }
@@ -88,7 +88,7 @@ func (s *facetValues) text(side int) string {
 func Key(rec *results.Record) string {
 	var parts []string
 	for _, f := range facets.Of(rec) {
-		if f.Kind != facets.Machine && f.Kind != facets.Priority && f.Path != facets.PeakConnections { // older records have no priority
+		if f.Kind != facets.Machine && f.Kind != facets.Priority && f.Path != facets.PeakConnections {
 			parts = append(parts, strconv.Quote(f.Path)+"="+strconv.Quote(f.Value))
 		}
 	}

@@ -87,7 +87,7 @@ func (h *headline) firstRuns() []*results.Record { return lists.Map(h.columns, (
 // shared lists the traits that all systems have in common.
 func (h *headline) shared(traits ...trait) string { return sent.Shared(traits, h.firstRuns()...) }
 
-// ownRow returns a row with the traits in which the systems differ. One that an older record lacks makes no row.
+// ownRow returns a row with the traits in which the systems differ. One that a record lacks makes no row.
 func (h *headline) ownRow(title string, traits []trait) row {
 	differs := func(describe trait) bool {
 		known := slices.DeleteFunc(lists.Map(h.columns, func(c *column) string { return describe(c.first()) }), func(text string) bool { return text == "" })

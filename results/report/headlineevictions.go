@@ -36,7 +36,7 @@ func (h *headline) evictionRows() []row {
 	}
 }
 
-// evictedUncounted reports whether a run has evicted keys, but is too old to have their number.
+// evictedUncounted reports whether a run has evicted keys, but lacks their number.
 func evictedUncounted(rec *results.Record) bool {
 	return rec.Evictions == nil && assess.HasEvicted(rec)
 }

@@ -70,7 +70,7 @@ func (h *headline) isSingle() bool { return h.comparison == nil && len(h.columns
 // depends on that move, so figures of the whole runs would not compare.
 func (h *headline) isAboutMigration() bool {
 	endsWithIt := h.all(func(rec *results.Record) bool { return rec.Config.UntilEvents && !assess.EventsDecidedLength(rec) })
-	return endsWithIt || orZero(h.comparison).Primary == "migration" // older records do not tell how they ended
+	return endsWithIt || orZero(h.comparison).Primary == "migration"
 }
 
 func (h *headline) publishedLatency(metric string) row {

@@ -164,7 +164,7 @@ func sectionOf(rec *results.Record, o *MemtierOptions) *memtierSection {
 	}
 	s.totals = &memtierRow{
 		count: t.Succeeded, hits: t.Hits, misses: t.Misses, bytesIn: t.BytesIn, bytesOut: t.BytesOut,
-		dropped:   *cmp.Or(rec.Client.Dropped, &t.Unknown), // old records do not count connections
+		dropped:   *cmp.Or(rec.Client.Dropped, &t.Unknown), // not every driver counts connections
 		redirects: t.Redirects, serie: timeSerie{}, samples: samples{t.Response, histogram(t.ResponseHDR)},
 	}
 	for _, interval := range rec.Intervals {
@@ -199,7 +199,7 @@ func rowOf(rec *results.Record, op *results.Operation) *memtierRow {
 		count: op.Requests - op.Errors, misses: op.Misses, bytesIn: op.BytesIn, bytesOut: op.BytesOut,
 		redirects: op.Redirects, samples: samples{op.Response, histogram(op.ResponseHDR)},
 	}
-	counted := slices.ContainsFunc(rec.Operations, func(op results.Operation) bool { return op.Redirects != nil }) // not in old records
+	counted := slices.ContainsFunc(rec.Operations, func(op results.Operation) bool { return op.Redirects != nil })
 	if r.redirects == nil && t.Redirects != nil && (counted || t.Redirects.Requests == 0) {
 		r.redirects = &results.Redirects{}
 	}

@@ -37,7 +37,7 @@ func (t timeSerie) addOperation(op *results.OperationIntervals, intervals []resu
 	for i, interval := range intervals {
 		latency := results.Latency{Count: op.Requests[i], Min: op.MinUS[i], Mean: op.MeanUS[i], Max: op.MaxUS[i]}
 		t.spread(interval, memtierSecond{
-			BytesIn: elementOrZero(op.BytesIn, i), BytesOut: elementOrZero(op.BytesOut, i), // old records have no bytes
+			BytesIn: elementOrZero(op.BytesIn, i), BytesOut: elementOrZero(op.BytesOut, i), // the bytes may be unknown
 			Count: op.Requests[i], samples: samples{latency, histogram(op.ResponseHDR[i])},
 		})
 	}

@@ -164,7 +164,7 @@ func Write(w io.Writer, format string, rec *results.Record, o Options) error {
 func WriteRuns(w io.Writer, format string, records []*results.Record, paths []string, o Options) error {
 	for _, rec := range records {
 		if rec.Verdict.Status != "" && format == FormatJSON { // a record of another program may have no verdict
-			assess.Fill(rec) // older ones lack their figures
+			assess.Fill(rec) // a stored record may lack its figures
 		}
 	}
 	if len(records) == 0 {

@@ -25,7 +25,7 @@ func slotsPicture(rec *results.Record) []human.Picture {
 		Owners:  slotOwners(rec, func(n results.Node) []results.SlotRange { return n.Ranges }),
 	}
 	before := slotOwners(rec, func(n results.Node) []results.SlotRange { return n.RangesStart })
-	if slices.Max(before) < 0 { // older records have only the ranges at the end
+	if slices.Max(before) < 0 { // the ranges at the start are unknown
 		before = c.Owners
 	}
 	if !slices.Equal(before, c.Owners) {

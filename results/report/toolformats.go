@@ -113,8 +113,8 @@ func logInterval(log *hdrhistogram.HistogramLogWriter, i results.Interval) error
 	return log.OutputIntervalHistogram(h)
 }
 
-// measurementStart returns when the measurement began. For old records, which
-// lack that timestamp, it returns the start of the run.
+// measurementStart returns when the measurement began. For a record without
+// that timestamp, it returns the start of the run.
 func measurementStart(rec *results.Record) time.Time {
 	if rec.Measured.IsZero() {
 		return rec.Started

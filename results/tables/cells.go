@@ -30,7 +30,7 @@ func SystemCell(text string, began time.Time, target, stored, build string) huma
 }
 
 // Build returns the version of slotbench whose built-in server a run has measured, or "". A local
-// server is part of loadgen, so older records tell that too.
+// server is part of loadgen, so it has the same version.
 func Build(t results.Target, env results.Environment) string {
 	if t.Product == product.Reference && t.Launched {
 		return cmp.Or(t.Build, env.Tool)

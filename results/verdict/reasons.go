@@ -12,7 +12,7 @@ import (
 	"slotbench/results/assess"
 )
 
-// reason is one of the stored reasons of a run's status. Those of older records have no code.
+// reason is one of the stored reasons of a run's status. Its code may be unknown.
 type reason struct{ code, text string }
 
 func reasonsOf(rec *results.Record) (all []reason) {

@@ -46,7 +46,7 @@ type Result struct {
 	LowerBound bool `json:"lower_bound,omitempty"`
 	UpperBound bool `json:"upper_bound,omitempty" csv:"-"`
 	// Reason says why the gate cannot tell: not_measured, lower_bound, within_interval
-	// or in_doubt. It is empty for the other outcomes, and in older files.
+	// or in_doubt. It is empty for the other outcomes.
 	Reason string `json:"reason,omitempty"`
 	// Test names the test of a suite that was judged, or is "".
 	Test string `json:"test,omitempty" csv:"-"`

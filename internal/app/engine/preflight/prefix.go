@@ -8,7 +8,7 @@ import (
 )
 
 // checkPrefix warns if the prefix moves keys to other slots of a cluster. Only one that the
-// user has typed, or that an earlier release has chosen, can do that.
+// user has typed, or that kept keys have, can do that.
 func (s *Statement) checkPrefix() {
 	r := s.run
 	if r.Unprefixed || slot.CRC16([]byte(r.Prefix)) == 0 || len(r.Target.Topology.Nodes) < 2 || !r.hasUntaggedKeys() {

@@ -53,16 +53,6 @@ func (r *moveCost) Fill(rec *results.Record) {
 	r.fill([]*results.Record{rec}, assess.Run(rec).Figure)
 }
 
-// firstMove returns a record with only its first migration. Older releases added a second for the p99.
-func firstMove(rec *results.Record) *results.Record {
-	if len(rec.Migrations) < 2 || rec.Migrations[1].Error != "" {
-		return rec
-	}
-	first := *rec
-	first.Migrations = rec.Migrations[:1]
-	return &first
-}
-
 // fill sets a row from one or more runs, and the assessed figures of all of them together.
 func (r *moveCost) fill(records []*results.Record, figure func(metric string) assess.Figure) {
 	counts := assess.Counts(records)

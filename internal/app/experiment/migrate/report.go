@@ -139,7 +139,7 @@ func read(dir string) (experiment.Report, error) {
 }
 
 // readComparison returns the comparison of all runs of a size. Each run is a side of its own,
-// unless a stored comparison has them all: older releases kept none, and commands may share a folder.
+// unless a stored comparison has them all: there may be none, and commands may share a folder.
 func readComparison(dir string, size shape, runs []compare.Run) (*versus.Report, error) {
 	if versus.HoldsPart(dir, size.label()) {
 		stored, err := versus.ReadPart(dir, size.label(), migrationTime)

@@ -31,11 +31,7 @@ func rowsOf(size shape, compared *versus.Report) []row {
 	for i, side := range compared.Sides {
 		r := &rows[i]
 		r.moveCost = moveCost{Keys: size.keys, ValueBytes: size.valueBytes, Slots: size.slots}
-		if subject, stored := compared.Subjects[side.Name]; stored {
-			r.Target, r.Strategy = subject.System, subject.Strategy
-		} else { // older releases kept only the sideName
-			r.Target, r.Strategy, _ = strings.Cut(side.Name, " --strategy ")
-		}
+		r.Target, r.Strategy = subjectOf(compared, side.Name)
 		if len(side.Runs) > 0 {
 			first := side.Runs[0].Record
 			r.Target = systemOf(first)

@@ -79,7 +79,7 @@ func (e *Experiment) fileDigests() map[string]string {
 // release says nothing, so both lines are read by this one.
 func (e *Experiment) isAskedBy(command []string) bool {
 	identityOf := func(command []string) (string, error) {
-		command, _, _ = run.HideEvents(command) // older releases stored the commands of events whole
+		command, _, _ = run.HideEvents(command) // as a record has it
 		described, err := e.Parse(command)
 		if err != nil {
 			return "", err

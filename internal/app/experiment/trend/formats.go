@@ -72,24 +72,6 @@ func readKept(dir string) (experiment.Report, error) {
 	return h, nil
 }
 
-// fillOlderFormat adds what older files lack. In them each run is a batch, and only VALID
-// runs count.
-func (s *Series) fillOlderFormat() {
-	if s.Batches != nil {
-		return
-	}
-	leftOut := make([]string, len(s.Runs))
-	for i, run := range s.Runs {
-		s.Batches = append(s.Batches, Batch{First: i, Last: i})
-		if run.Verdict != results.Valid {
-			leftOut[i] = "the run is " + run.Verdict
-		}
-	}
-	for i := range s.Metrics {
-		s.Metrics[i].LeftOut = leftOut
-	}
-}
-
 // consistent reports whether the batches, metrics, changes and outliers of a series fit its runs.
 func (s *Series) consistent() bool {
 	n := len(s.Runs)

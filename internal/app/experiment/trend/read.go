@@ -144,7 +144,7 @@ func runPaths(words []string) (paths []string, err error) {
 // maxDepth is how many folders deep runs are looked for.
 const maxDepth = 3
 
-// appendRuns appends the runs at or below a path. Those include the older records that
+// appendRuns appends the runs at or below a path. Those include the previous records that
 // --out has moved into subfolders. Other files and trend's own folder are passed over,
 // since a pattern such as nightly/* matches them too.
 func appendRuns(paths []string, path string, depth int) []string {

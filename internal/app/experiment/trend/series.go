@@ -67,18 +67,6 @@ func sortIntoSeries(runs []compare.Run) []Series {
 	return all
 }
 
-// withCPUModels gives each run without a CPU model, as older ones on arm64 are, that of
-// the next run on a machine like it. So an update of loadgen does not end a history.
-func withCPUModels(members []member) []member {
-	next := map[[2]string]string{}
-	for _, m := range slices.Backward(members) {
-		like := [2]string{m.key["CPUs"], m.key["architecture"]}
-		next[like] = cmp.Or(m.key["CPU model"], next[like])
-		m.key["CPU model"] = next[like]
-	}
-	return members
-}
-
 // namesWith returns the properties whose names have a prefix.
 func namesWith(prefix string, groups [][]member) []string {
 	names := map[string]bool{}

@@ -12,7 +12,7 @@ import (
 	"slotbench/results/tables"
 )
 
-// sumUp sets the fields that follow from the others, which older files lack.
+// sumUp sets the fields that follow from the others.
 func (h *History) sumUp() {
 	h.Notices = h.unreadableNotices()
 	for _, s := range h.Series {

@@ -106,7 +106,7 @@ func readOrder(dir, label string) (*Report, error) {
 	return &Report{Sides: NumberSameNames(sides), Subjects: o.Subjects, Folder: dir}, nil
 }
 
-// write writes order.json, and replaces the older file if there is one.
+// write writes order.json, and replaces the previous file if there is one.
 func (o *order) write(dir string) error {
 	return rundir.WriteJSON(filepath.Join(dir, labelled(OrderFile, o.label)), o)
 }
