@@ -80,7 +80,7 @@ func TestInterruptedRoundsKeepTheirRuns(t *testing.T) {
 func TestComparisonTakesTheOutputOptionsOfALine(t *testing.T) {
 	inScratchFolder(t)
 	own, other := peer.Start(t), peer.Start(t)
-	expectOutput(t, "redis-benchmark -u redis://"+own+" -c 1 -n 20 -t set,get --csv -- --quiet --runs 1 --vs "+other, exitOK, `^base,other,metric,.*,test\n`)
+	expectOutput(t, "redis-benchmark -u redis://"+own+" -c 1 -n 20 -t set,get --csv -- --quiet --runs 1 --vs "+other, exitOK, `^kind,time,name,test,`)
 
 	memtier := "memtier --uri redis://" + own + " -t 1 -c 1 -n 20 --print-percentiles 50,99.99,99.999 --statsd-host a --statsd-port 1 --json-out-file "
 	expectOutput(t, memtier+"vs.json -- --runs 2 --vs "+other, exitOK,

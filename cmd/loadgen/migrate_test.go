@@ -133,7 +133,7 @@ func TestInterruptedMigrateKeepsItsRunsAndRestoresTheCluster(t *testing.T) {
 		}
 	}}}.open
 	s.run(open, tenSlots+"--strategy key-by-key --sizes 40 --runs 5 --format csv", existing).exits(exitFailed)
-	s.checkCells("keys=30 runs=2 seconds=1")
+	s.checkCells("keys=30 runs=2 migration_s=1")
 	last := opened[len(opened)-1]
 	if before := fake.NewCluster(len(last.Data), false); last.Keys() != 0 || last.Owners.Slots(0) != before.Owners.Slots(0) {
 		t.Errorf("%d keys are left, and the first node has %d slots", last.Keys(), last.Owners.Slots(0))

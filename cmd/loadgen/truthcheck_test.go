@@ -161,7 +161,7 @@ func (s *simulation) checkCells(want string) {
 func (s *simulation) checkColumns(command string) {
 	s.t.Helper()
 	wanted := " time= gates= kind= name= footnotes= load= cpus= clients= measured_at= migration= "
-	wanted += " redirects= evicted_keys= " // the tests of the main table check these
+	wanted += " redirects= evicted_keys= runs= " // the tests of the main table check these
 	for _, truth := range truths {
 		for _, r := range truth.readings {
 			if r.command() == command {

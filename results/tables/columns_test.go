@@ -38,7 +38,7 @@ func TestTheMainTableInBothForms(t *testing.T) {
 		}
 		return out.String()
 	}
-	want := "name,kind,p99_us,method,bounds,migration_2_s\nA,,1,key by key,p99_us:at_least,3\nB,run,,,,\n"
+	want := "name,kind,p99_us,method,bounds,migration_2_s,footnotes\nA,,1,key by key,p99_us:at_least,3,\nB,run,,,,,\n"
 	if got := write("csv-table"); got != want {
 		t.Errorf("csv-table is\n%swant\n%s", got, want)
 	}

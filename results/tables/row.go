@@ -51,7 +51,7 @@ func (r Row) in(columns []string) []human.Field {
 // MainTable returns rows as csv, which is csv-summary, and as csv-table.
 //
 // Some columns cannot be in a fixed header, since their names depend on the result, as migration_2_s does.
-// Only csv-table has them, at its end.
+// Only csv-table has them.
 func MainTable(rows []Row) []human.Section {
 	shared := Columns()
 	all := append([]string{"name"}, lists.Where(shared, func(name string) bool { return name != "name" })...)
@@ -69,6 +69,13 @@ func MainTable(rows []Row) []human.Section {
 		r.Fields = slices.Concat(r.Shown, r.Fields)
 		sheet.Data = append(sheet.Data, r.With("name", r.Heading).in(all))
 	}
-	sheet.Data = output.FilledColumns(sheet.Data)
+	for i, filled := range output.FilledColumns(sheet.Data) {
+		for _, name := range []string{"bounds", "footnotes"} { // an empty cell says that the figures hold as they are
+			if human.FieldNamed(filled, name) == nil {
+				filled = append(filled, human.Field{Name: name})
+			}
+		}
+		sheet.Data[i] = filled
+	}
 	return []human.Section{{Only: human.InCSV, Table: summary}, {Only: human.InCSV, Table: sheet}}
 }

@@ -127,7 +127,8 @@ func (m *Move) Failure() notice.List {
 // fields returns the move's own columns of CSV. Those of its comparison follow them.
 func (m *Move) fields() []human.Field {
 	row := tables.SystemCell("", m.Started, m.Target, m.Product, m.build).With("kind", "migrate").
-		With("method", m.Strategy).With("keys", m.Keys).With("verdict", m.Verdict).With("failure", m.Error)
+		With("method", m.Strategy).With("keys", m.Keys).With("value_bytes", m.ValueBytes).
+		With("verdict", m.Verdict).With("failure", m.Error)
 	row = tables.WithNotices(row, notice.Merge(m.Failure(), m.Notices))
 	isLowerBound := m.duringAtLeast || (m.P99DuringUS != nil && m.DuringLowerBounds.Include(*m.P99DuringUS))
 	figures := tables.DuringCell(m.P99DuringUS, isLowerBound).

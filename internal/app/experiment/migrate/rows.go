@@ -94,9 +94,8 @@ func (r *Report) JSON() any { return lists.Map(r.rows, row.object) }
 // mainRow returns a row for CSV. If there are several sizes, its heading ends with its size.
 func (r *Report) mainRow(own row) tables.Row {
 	main := own.compared
-	if keys := human.FieldNamed(main.Fields, "keys"); keys != nil { // csv-table has those of the whole load
-		main.Shown = append(slices.Clip(main.Shown), *keys)
-	}
+	isOfLoad := func(f human.Field) bool { return f.Name == "keys" || f.Name == "value_bytes" }
+	main.Shown = slices.Concat(main.Shown, lists.Where(main.Fields, isOfLoad)) // csv-table describes the whole load
 	main.Fields = slices.Concat(own.fields(), main.Fields)
 	if len(r.sizes) > 1 {
 		main.Heading += ", " + human.Counted(own.Keys, "key")
