@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/storedline"
 )
 
 // The files older*.go convert a record when it is read, so no other code needs to know which
@@ -40,6 +41,7 @@ func (r *Record) upgrade(text []byte) error {
 		r.deriveMethods(&old)
 		r.hideCommands()
 		r.hideSecrets()
+		r.Command = storedline.Rewrite(r.Command, r.Config.MigrateSlots)
 		r.Totals.deriveLowerBounds()
 		r.deriveWaits()
 	}

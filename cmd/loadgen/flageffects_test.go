@@ -120,7 +120,7 @@ func TestFlagsTakeEffect(t *testing.T) {
 			to := w.Nodes[2]
 			return all{w.system.Owners.Slots(2) - to.SlotsStart, to.Slots - to.SlotsStart, w.Migrations[0].Slots, w.Config.MigrateSlots}
 		}},
-		{"--migrate 7 --migrate-at 0.75", 0.75, func(w *witness) all { return all{float32(w.Events[0].AtSeconds), w.Config.MigrateAtShare} }},
+		{"--migrate 8", 0.5, func(w *witness) all { return all{float32(w.Events[0].AtSeconds), w.Config.MigrateAtShare} }},
 		{"--phase steady,for=1s,rate=64 --phase steady,for=2s,rate=128", 256, func(w *witness) all {
 			return all{len(w.measured.keys), w.Totals.Requests - 64}
 		}},

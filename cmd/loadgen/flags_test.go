@@ -20,8 +20,8 @@ import (
 
 func TestTheRecordHasTheGivenFlags(t *testing.T) {
 	onOneCPU(t)
-	got := fmt.Sprint(witnessRun(t, "-P4 --fill-misses --warm-up=2s 'reference -c 7'").Flags)
-	want := "{pipeline 4 [-P4] false} {fill-misses true [--fill-misses] false} {warmup 2s [--warm-up=2s] false}"
+	got := fmt.Sprint(witnessRun(t, "-P4 --fill-misses --warmup=2s 'reference -c 7'").Flags)
+	want := "{pipeline 4 [-P4] false} {fill-misses true [--fill-misses] false} {warmup 2s [--warmup=2s] false}"
 	if !strings.Contains(got, want) || !strings.HasSuffix(got, "{connections 7 [-c 7] true}]") {
 		t.Errorf("got %s, want %s, and the system's own -c last", got, want)
 	}

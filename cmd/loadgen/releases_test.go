@@ -111,7 +111,7 @@ func TestSweepsOfReleasesResume(t *testing.T) {
 			want string // in the refusal
 		}{
 			{line: releasedSweep},
-			{line: "sweep --connections=4 --target reference --vary P=1,4 --rounds 1 --duration 0.3s --keys 100 --name mine"},
+			{line: "sweep --connections=4 --target reference --vary P=1,4 --runs 1 --duration 0.3s --keys 100 --name mine"},
 			{line: releasedSweep + " --seed 2", want: "other systems or flags"},
 			{line: strings.Replace(releasedSweep, "1,4", "1,8", 1), want: "other systems or flags"},
 			{releasedSweep, func(config map[string]any) { config["server_cpus"] = "999" }, "other CPUs"},

@@ -95,7 +95,6 @@ midway, and stops the cluster. Several systems get a column each.
 	cli.AddCommands(root, "Set up and clean up", newUp(p), newWorkloads(p), newDrivers(p), newAgent(p), newCalibrate(p), newRepair(p), newVersion(p))
 	cli.AddCommands(root, "Studies", newOperate(p), newGossip(p))
 	acceptTargets(root)
-	cli.AcceptSpellings(root, map[string]string{"warm-up": "warmup", "output": "out", "slo": "gate", "rounds": "runs"})
 	docs.AddTopics(root, app.Usagef)
 	cli.AddMan(root, app.Usagef)
 	cli.AddHelp(root, shortHelp(root.Flags()))

@@ -14,11 +14,13 @@ func TestShortHelpFitsTheScreen(t *testing.T) {
 	}
 }
 
-func TestOtherSpellingsAndTopics(t *testing.T) {
+func TestWrongFlagsAndTopics(t *testing.T) {
 	for line, want := range map[string]string{
-		"run --slo bad":             `--gate "bad"`,
-		"run --warm-up bad":         `--warmup "bad"`,
-		"sweep --output":            "flag needs an argument",
+		"run --slo bad":             "did you mean --gate?",
+		"run --warm-up bad":         "did you mean --warmup?",
+		"sweep --output":            "did you mean --out?",
+		"sweep --rounds 3":          "did you mean --runs?",
+		"run --migrate-at 0.2":      "--event 'at=20% migrate slots=100'",
 		"capacity --slo bad":        "want METRIC < LIMIT",
 		"capacity --gate p99<1s":    "give its latency limit as --slo",
 		"run --json":                "did you mean --format json?",

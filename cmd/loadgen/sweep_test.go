@@ -30,12 +30,12 @@ func TestSweepGoesOn(t *testing.T) {
 			const line = "sweep --vary pipeline=2,1 --vary server.hz=10,20 --keys 100 --rate 500 --duration 200ms --format json"
 			return simulate(t, plain, line, append(more, "--turns", turns, "--out", out)...).exits(want)
 		}
-		run(exitOK, "--rounds", "1")
+		run(exitOK, "--runs", "1")
 		first := filepath.Join(out, "round01-point001", results.RunFile)
 		before := testkit.ReadFile(t, first)
-		run(exitUsage, "--rounds", "2", "--connections", "7")
+		run(exitUsage, "--runs", "2", "--connections", "7")
 		var found sweep.Result
-		if err := json.Unmarshal(run(exitOK, "--rounds", "2").stdout.Bytes(), &found); err != nil || found.Rounds != 2 {
+		if err := json.Unmarshal(run(exitOK, "--runs", "2").stdout.Bytes(), &found); err != nil || found.Rounds != 2 {
 			t.Fatalf("%d rounds: %v", found.Rounds, err)
 		}
 		after, err := os.ReadFile(first)
@@ -69,7 +69,7 @@ func TestSweepLeavesOutAFailingPoint(t *testing.T) {
 	}
 	for _, turns := range []string{"20ms", "0"} {
 		p := simulate(t, open, "sweep --vary server.maxmemory-policy=noeviction,wrong,allkeys-lru "+
-			"--keys 100 --rate 500 --duration 200ms --rounds 2 --format json --turns "+turns)
+			"--keys 100 --rate 500 --duration 200ms --runs 2 --format json --turns "+turns)
 		code := p.exit
 		var found sweep.Result
 		if err := json.Unmarshal(p.stdout.Bytes(), &found); err != nil || code != exitFailed || found.Rounds != 2 {
@@ -100,7 +100,7 @@ func TestSweepOfAnExistingServer(t *testing.T) {
 	}
 	rounds := func(want int, n string) *loadgenProcess {
 		t.Helper()
-		return run(want, "sweep", "--vary", "connections=1,2", "--reuse", "--out", out, "--rounds", n)
+		return run(want, "sweep", "--vary", "connections=1,2", "--reuse", "--out", out, "--runs", n)
 	}
 	run(exitOK, "run", "--keep", "--out", t.TempDir())
 	const stored = "nothing new was measured"
@@ -131,7 +131,7 @@ func TestSweepUsage(t *testing.T) {
 		"sweep --vary server.port=1,2":                            "loadgen sets that itself",
 		"sweep --vary rate=0,100":                                 "closed loop",
 		"sweep --vary arrival=constant,poisson":                   "needs --rate",
-		"sweep --vary pipeline=1,2 --rounds 0":                    "--runs 0",
+		"sweep --vary pipeline=1,2 --runs 0":                      "--runs 0",
 		"sweep --vary pipeline=1,2 --warmup 1s --turns 50ms":      "cannot be interleaved",
 		"sweep --vary pipeline=1,2 --vary keys=1,2 --vary resp=2": "two values",
 		"sweep --vary P=1,2 --vary c=1,2 --vary P=3,4":            "given twice",

@@ -45,8 +45,6 @@ func TestUsageErrors(t *testing.T) {
 		{[]string{"run", "--nodes", "0"}, `--nodes "0": want more than 0`},
 		{[]string{"run", "--target", ""}, `--target "": want a value`},
 		{[]string{"run", "--nodes", "1", "--migrate", "5"}, "no other node"},
-		{[]string{"run", "--migrate", "0", "--migrate-at", "0.4"}, "--migrate-at"},
-		{[]string{"run", "--migrate-at", "1.5"}, "migrate at"},
 		{[]string{"run", "--migrate", "-1"}, "migrate -1"},
 		{[]string{"run", "--rate", "100", "--arrival", "closed"}, "--arrival closed"},
 		{[]string{"run", "--rate", "0", "--arrival", "poisson"}, "--rate 0"},

@@ -246,7 +246,6 @@ func TestContradictions(t *testing.T) {
 
 		{"--event", with(event("nonsense"))},
 		{"--migrate", with(nodes(1), migrate(5))},
-		{"--migrate-at", with(migrate(0), func(o *run.Options) { o.MigrateAt = 0.3 })},
 		{"--strategy", with(migrate(0), func(o *run.Options) { o.Strategy = "atomic" })},
 		{"--strategy", with(func(o *run.Options) { o.Strategy = "magic" })},
 		{"--pause-probes", with(func(o *run.Options) { o.PauseProbes = "1h" })},

@@ -26,6 +26,10 @@ var Hints = []Hint{
 	{"bench,benchmark,run", "benchmark a server", "loadgen run redis://HOST:PORT"},
 	{"failover,kill", "measure a failover", "loadgen run local:redis --replicas 1 --event 'at=3s kill node=0'"},
 	{"loadgen --slots,run --slots", "move 100 slots under load", "loadgen run local:redis --migrate 100"},
+	{
+		"loadgen --migrate-at,run --migrate-at,versus --migrate-at,sweep --migrate-at",
+		"choose the time of a migration", "loadgen run local:redis --event 'at=20% migrate slots=100'",
+	},
 	{"versus,vs", "compare servers", "loadgen versus local:redis local:valkey"},
 	{"replay", "replay a recording", "loadgen replay recording"},
 	{

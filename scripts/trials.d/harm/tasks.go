@@ -118,7 +118,7 @@ func (r *round) startLoad(ctx context.Context, word string, args []string) error
 // back when it ends.
 func (r *round) migrate(ctx context.Context) error {
 	slots := strconv.Itoa(100 + r.random.IntN(900))
-	return r.startRun(ctx, `"slots"`, "--allow-data", "--keys", "500", "--migrate", slots, "--migrate-at", "0.2")
+	return r.startRun(ctx, `"slots"`, "--allow-data", "--keys", "500", "--event", "at=20% migrate slots="+slots)
 }
 
 // crowd makes a cache of the cluster, and starts a run whose keys would evict

@@ -99,7 +99,7 @@ func (b bench) sweepDelay(ctx context.Context) (failed error) {
 	const connections = 4
 	var found sweep.Result
 	err := b.askBehind(ctx, behaviour{delay: distance}, &found, "sweep",
-		"--vary", "pipeline=1,4,16,64", "--connections", fmt.Sprint(connections), "--rounds", "5", "--duration", "4s")
+		"--vary", "pipeline=1,4,16,64", "--connections", fmt.Sprint(connections), "--runs", "5", "--duration", "4s")
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (b bench) arguments(s *situation, urls []string) []string {
 		args = []string{"capacity", "--target", urls[0], "--slo", "p99<" + s.objective.String(), "--curve", "0"}
 	case bySweep:
 		args = []string{"sweep", urls[0], "--vary", fmt.Sprintf("connections=%d,%d", s.fewClients(), s.load.clients),
-			"--rounds", fmt.Sprint(compare.MinRuns), "--duration", sweepLength.String()}
+			"--runs", fmt.Sprint(compare.MinRuns), "--duration", sweepLength.String()}
 	case byVersus:
 		args = slices.Concat([]string{"versus", urls[0], urls[1]}, s.comparisonFlags())
 	case byCompare:

@@ -38,7 +38,6 @@ type Settings struct {
 	Requests    int64         // end the load after this number of requests; 0: no limit
 	Duration    time.Duration // end the load after this time; 0: no limit
 	Interval    time.Duration // length of an interval in the time series
-	MigrateAt   float64       // start of the migration as a share of the run, above 0 and below 1
 
 	// WaitReplicas makes every write wait until this number of replicas have
 	// received it, but no longer than WaitLimit. 0 means that writes do not wait.
@@ -89,7 +88,6 @@ const (
 	DefaultConnections = 50
 	DefaultPipeline    = 1
 	DefaultInterval    = 250 * time.Millisecond
-	DefaultMigrateAt   = 0.5
 	DefaultWaitLimit   = time.Second
 
 	MaxConnections = 100_000
@@ -97,13 +95,15 @@ const (
 	minInterval    = 10 * time.Millisecond
 )
 
+// MigrateAtShare is when the migration of --migrate starts, as a share of the measurement.
+const MigrateAtShare = 0.5
+
 // WithDefaults returns the settings with the default in place of each zero that is
 // no valid value.
 func (s Settings) WithDefaults() Settings {
 	s.Connections = cmp.Or(s.Connections, DefaultConnections)
 	s.Pipeline = cmp.Or(s.Pipeline, DefaultPipeline)
 	s.Interval = cmp.Or(s.Interval, DefaultInterval)
-	s.MigrateAt = cmp.Or(s.MigrateAt, DefaultMigrateAt)
 	s.WaitLimit = cmp.Or(s.WaitLimit, DefaultWaitLimit)
 	return s
 }
@@ -125,7 +125,6 @@ func (s Settings) Validate() error {
 		"--reconnect-every %d: want 1 to %d requests", s.ReconnectEvery, math.MaxInt32)
 	require(s.ConnectRamp >= 0, "--connect-ramp %s: want more than 0", s.ConnectRamp)
 	require(s.Interval >= minInterval, "interval %s: want at least %s", s.Interval, minInterval)
-	require(s.MigrateAt > 0 && s.MigrateAt < 1, "migrate at %g of the run: want above 0 and below 1", s.MigrateAt)
 	return errors.Join(errs...)
 }
 
@@ -136,7 +135,7 @@ func (s Settings) Recorded() results.Config {
 		Pipeline:        s.Pipeline,
 		Requests:        s.Requests,
 		DurationSeconds: s.Duration.Seconds(),
-		MigrateAtShare:  s.MigrateAt,
+		MigrateAtShare:  MigrateAtShare,
 		WaitReplicas:    s.WaitReplicas,
 		FillMisses:      s.FillMisses,
 		ReconnectEvery:  s.ReconnectEvery,
