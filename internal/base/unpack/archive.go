@@ -20,7 +20,12 @@ import (
 )
 
 // IsArchive reports whether a file begins like a tar or zip archive.
-func IsArchive(head []byte) bool { return matches(archives.Zip{}, head) || isTar(head) }
+func IsArchive(head []byte) bool { return isZip(head) || isTar(head) }
+
+// isZip reports whether a file begins like a zip archive. The library's test misses an empty one.
+func isZip(head []byte) bool {
+	return matches(archives.Zip{}, head) || bytes.HasPrefix(head, []byte("PK\x05\x06"))
+}
 
 // tarHeaderBytes is the length of the header before each file in a tar archive.
 const tarHeaderBytes = 512

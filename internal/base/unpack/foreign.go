@@ -69,7 +69,6 @@ var kinds = []kind{
 // magics holds the kinds of files that begin with fixed bytes.
 var magics = []struct{ magic, name string }{
 	{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "an office document: save the sheet as CSV (UTF-8)"},
-	{"PK\x05\x06", "an empty zip archive: name a file of keys"},
 	{"SQLite format 3\x00", "an SQLite database: export the table as CSV"},
 	{"PAR1\x15", "a table in Parquet: export it as CSV"},
 	{"Obj\x01", "a table in Avro: export it as CSV"},

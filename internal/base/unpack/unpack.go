@@ -156,7 +156,7 @@ func (in *Input) begin() error {
 		return err
 	}
 	switch {
-	case matches(archives.Zip{}, head):
+	case isZip(head):
 		archive, err := in.openZip(whole)
 		if err != nil {
 			return named("zip", err)

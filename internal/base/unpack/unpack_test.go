@@ -269,7 +269,7 @@ func TestRefused(t *testing.T) {
 		"zip of an archive":             {zipped(t, map[string]string{"a": gzipped(t, tarred(t, "a"))}), "a: an archive within"},
 		"workbook":                      {zipped(t, map[string]string{"[Content_Types].xml": "", "xl/workbook.xml": ""}), "save the sheet as CSV"},
 		"Word document":                 {zipped(t, map[string]string{"word/document.xml": ""}), "an office document"},
-		"no files":                      {zipped(t, map[string]string{"d/": ""}), "holds no file"},
+		"no files":                      {zipped(t, nil), "holds no file"},
 		"half a zip":                    {zipped(t, map[string]string{"a": "a"})[:40], "zip: "},
 		"half a gzip":                   {gzipped(t, strings.Repeat("user:1\n", 100))[:30], "gzip: unexpected EOF"},
 		"half a tar":                    {tarred(t, strings.Repeat("user:1\n", 1000))[:4000], "tar: "},
