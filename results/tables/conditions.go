@@ -135,7 +135,7 @@ func CommandLine(rec *results.Record) shell.Line {
 	if len(rec.Command) == 0 {
 		return nil
 	}
-	line := shell.Line(slices.Clone(rec.Command)).Without("--out").Without("--output")
+	line := shell.Line(slices.Clone(rec.Command)).Without("--out")
 	line[0] = filepath.Base(line[0])
 	return line
 }

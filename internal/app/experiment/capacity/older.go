@@ -3,6 +3,7 @@ package capacity
 import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run/rundir"
+	"slotbench/internal/text/storedline"
 	"slotbench/results"
 )
 
@@ -20,6 +21,7 @@ func (r *Report) upgrade(path string) error {
 	}
 	for i := range r.Systems {
 		s := &r.Systems[i]
+		s.Command = storedline.Rewrite(s.Command, 0)
 		if s.Notices == nil {
 			s.Notices = stored.Systems[i].Notices()
 		}
