@@ -34,19 +34,33 @@ type LibraryCost struct {
 }
 
 // Stages is a request sink that breaks a client library's request latency down
-// into stages. It accepts requests from one worker.
+// into stages. Each worker records into its own part, and so takes no lock.
 type Stages struct {
+	byWorker []*stageTimes
+}
+
+// stageTimes holds the durations of the stages for some requests.
+type stageTimes struct {
 	taken, written, answered, delivered *coarseDist
 	shown, repeated                     int64
 }
 
-// NewStages returns an empty sink.
-func NewStages() *Stages {
-	return &Stages{newCoarseDist(), newCoarseDist(), newCoarseDist(), newCoarseDist(), 0, 0}
+func newStageTimes() *stageTimes {
+	return &stageTimes{newCoarseDist(), newCoarseDist(), newCoarseDist(), newCoarseDist(), 0, 0}
+}
+
+// NewStages returns an empty sink for a number of workers.
+func NewStages(workers int) *Stages {
+	byWorker := make([]*stageTimes, max(1, workers))
+	for i := range byWorker {
+		byWorker[i] = newStageTimes()
+	}
+	return &Stages{byWorker}
 }
 
 // Record adds a request.
-func (s *Stages) Record(_ int, r *request.Request) {
+func (all *Stages) Record(worker int, r *request.Request) {
+	s := all.byWorker[worker%len(all.byWorker)]
 	if r.Sent > 0 {
 		s.shown++
 		s.repeated += int64(r.Sent) - 1
@@ -66,33 +80,10 @@ func (s *Stages) Record(_ int, r *request.Request) {
 	}
 }
 
-// Fill stores the results in l.
-func (s *Stages) Fill(l *Library) {
-	l.Taken, l.Written, l.Answered, l.Delivered = s.taken.latency(), s.written.latency(), s.answered.latency(), s.delivered.latency()
-	if s.shown > 0 {
-		l.Repeated = &s.repeated
-	}
-}
-
-// StagesByWorker is like Stages for several workers. It has one element for each.
-type StagesByWorker []*Stages
-
-// NewStagesFor returns an empty sink for a number of workers.
-func NewStagesFor(workers int) StagesByWorker {
-	all := make(StagesByWorker, max(1, workers))
-	for i := range all {
-		all[i] = NewStages()
-	}
-	return all
-}
-
-// Record adds a request.
-func (s StagesByWorker) Record(worker int, r *request.Request) { s[worker%len(s)].Record(worker, r) }
-
 // Fill stores the results of all workers in l.
-func (s StagesByWorker) Fill(l *Library) {
-	sum := NewStages()
-	for _, one := range s {
+func (all *Stages) Fill(l *Library) {
+	sum := newStageTimes()
+	for _, one := range all.byWorker {
 		sum.taken.merge(one.taken)
 		sum.written.merge(one.written)
 		sum.answered.merge(one.answered)
@@ -100,5 +91,11 @@ func (s StagesByWorker) Fill(l *Library) {
 		sum.shown += one.shown
 		sum.repeated += one.repeated
 	}
-	sum.Fill(l)
+	l.Taken = sum.taken.latency()
+	l.Written = sum.written.latency()
+	l.Answered = sum.answered.latency()
+	l.Delivered = sum.delivered.latency()
+	if sum.shown > 0 {
+		l.Repeated = &sum.repeated
+	}
 }

@@ -7,14 +7,14 @@ import (
 )
 
 func TestStagesSplitTheTime(t *testing.T) {
-	s := NewStages()
-	for _, o := range []request.Outcome{
+	s := NewStages(2)
+	for worker, o := range []request.Outcome{
 		{Taken: 2_000, Written: 5_000, FirstByte: 9_000, Done: 14_000, Sent: 3},
 		{Taken: 2_000, Written: 2_000, Done: 14_000},           // a library that reports no intermediate timestamps
 		{Taken: 2_000, Written: 5_000, Status: request.Failed}, // failed requests are not timed
 		{Written: 5_000, FirstByte: 6_000, Done: 7_000},        // not sent by a client library
 	} {
-		s.Record(0, &request.Request{Due: 1_000, Outcome: o})
+		s.Record(worker, &request.Request{Due: 1_000, Outcome: o})
 	}
 	var l Library
 	s.Fill(&l)

@@ -35,25 +35,12 @@ const (
 	NoOwner = slot.NoOwner
 )
 
-// SlotOf returns the slot of a key, among DefaultSlots.
-func SlotOf(key []byte) Slot { return slot.Of(key) }
-
-// NewTopology returns a topology of n slots without owners.
-func NewTopology(n SlotCount, nodes []Node) *Topology { return slot.NewTopology(n, nodes) }
-
-// EvenTopology returns a topology in which each node owns an equal range of n slots.
-func EvenTopology(n SlotCount, nodes []Node) *Topology { return slot.Even(n, nodes) }
-
 type (
 	// Keyspace is what one server holds. In the zero Keyspace, everything is unknown.
 	Keyspace = keyspace.Keyspace
 	// Known is a value that may be unknown. Its method Get returns the reason then.
 	Known[T any] = known.Value[T]
 )
-
-// CountedKeyspace returns the Keyspace of a server that has only database 0, with a
-// number of keys. A negative number is unknown.
-func CountedKeyspace(keys int64) Keyspace { return keyspace.Counted(keys) }
 
 // The types with which a driver connects. A target in another module leaves
 // Access.Roster nil.

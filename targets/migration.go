@@ -64,32 +64,6 @@ type Phases struct {
 	Resolution time.Duration
 }
 
-// PlanMoves returns n moves, each of one slot, from the node with the most
-// slots to the node with the fewest. If several nodes have the most slots, it
-// takes the first of them. If several have the fewest, it takes the last. It
-// moves the highest slots. All moves have the same direction, as when a node is
-// added, so that no slot moves twice.
-func PlanMoves(t *slot.Topology, n int) ([]Move, error) {
-	var present []int
-	for node := range t.Nodes {
-		if !t.Nodes[node].Away {
-			present = append(present, node)
-		}
-	}
-	if len(present) < 2 {
-		return nil, fmt.Errorf("cannot migrate: the system has one node")
-	}
-	bySlots := func(a, b int) int { return cmp.Compare(t.Slots(a), t.Slots(b)) }
-	from := slices.MaxFunc(present, bySlots)
-	others := slices.DeleteFunc(present, func(node int) bool { return node == from })
-	slices.Reverse(others)
-	to := slices.MinFunc(others, bySlots)
-	if owned := t.Slots(from); owned < n {
-		return nil, fmt.Errorf("cannot migrate %d slots: no node owns more than %d", n, owned)
-	}
-	return PlanBetween(t, []int{from}, []int{to}, n), nil
-}
-
 // PlanBetween returns n moves, each of one slot. The first list holds the
 // source nodes, and the second the destinations. Neither list may be empty.
 // Each move takes the highest slot of the source with the most slots left. The

@@ -16,17 +16,11 @@ import (
 // report can compare them with the workload. It parses the bytes of the requests
 // and does not rely on the code that made them. Each worker records into its
 // own shard and takes no lock; in steady state, recording allocates nothing.
-type RequestSample = Census
-
-// Census is the earlier name of RequestSample.
-type Census struct {
+type RequestSample struct {
 	w      *Workload
 	oneIn  int
 	shards []sampleShard
 }
-
-// NewCensus is the earlier name of NewRequestSample.
-func (w *Workload) NewCensus(workers, oneIn int) *Census { return w.NewRequestSample(workers, oneIn) }
 
 var _ request.Sink = (*RequestSample)(nil)
 
@@ -68,7 +62,7 @@ func (w *Workload) NewRequestSample(workers, oneIn int) *RequestSample {
 
 // Record counts a request if it is in the sample. It leaves out requests that a
 // driver has changed, such as a script sent by EVAL.
-func (c *Census) Record(worker int, r *request.Request) {
+func (c *RequestSample) Record(worker int, r *request.Request) {
 	s := &c.shards[worker]
 	if c.w.HasCommands() || int(r.Op) >= len(c.w.load.requests) {
 		return
@@ -172,7 +166,7 @@ func (s *sampleShard) countArgument(op request.Op, step *step, word []byte, f *f
 
 // State returns all counts in a form that Add reads. Call it after the workers
 // have ended.
-func (c *Census) State() ([]byte, error) {
+func (c *RequestSample) State() ([]byte, error) {
 	var text bytes.Buffer
 	err := gob.NewEncoder(&text).Encode(c.merged())
 	return text.Bytes(), err
@@ -180,7 +174,7 @@ func (c *Census) State() ([]byte, error) {
 
 // Add adds the counts of a sample from another process, which must have used
 // the same workload.
-func (c *Census) Add(state []byte) error {
+func (c *RequestSample) Add(state []byte) error {
 	var from sampleShard
 	if err := gob.NewDecoder(bytes.NewReader(state)).Decode(&from); err != nil {
 		return err

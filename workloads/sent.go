@@ -68,7 +68,7 @@ type OperationSent struct {
 }
 
 // Sent summarises the counts of all workers, which must have ended.
-func (c *Census) Sent() Sent {
+func (c *RequestSample) Sent() Sent {
 	all := c.merged()
 	sent := Sent{OneIn: c.oneIn, Samples: all.Samples, Strange: all.Strange, Families: []FamilySent{}, Operations: []OperationSent{}}
 	for i := range c.w.families {
@@ -185,7 +185,7 @@ func (l *lifetime) mean() float64 {
 }
 
 // merged adds all shards to the first one and returns it.
-func (c *Census) merged() *sampleShard {
+func (c *RequestSample) merged() *sampleShard {
 	for i := 1; i < len(c.shards); i++ {
 		c.shards[0].merge(&c.shards[i])
 	}

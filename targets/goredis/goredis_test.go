@@ -207,10 +207,7 @@ func TestRedirectsAreSeen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	moves, err := targets.PlanMoves(topology, 40)
-	if err != nil {
-		t.Fatal(err)
-	}
+	moves := targets.PlanBetween(topology, []int{0}, []int{len(topology.Nodes) - 1}, 40)
 	var keys []string
 	for tag := 0; len(keys) < 400; tag++ {
 		key := fmt.Sprintf("{%d}", tag)

@@ -219,10 +219,7 @@ func plan(t testing.TB, c targets.Cluster, n int) ([]targets.Move, []slot.Slot) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	moves, err := targets.PlanMoves(topology, n)
-	if err != nil {
-		t.Fatal(err)
-	}
+	moves := targets.PlanBetween(topology, []int{0}, []int{len(topology.Nodes) - 1}, n)
 	slots := make([]slot.Slot, len(moves))
 	for i, move := range moves {
 		slots[i] = move.Slot

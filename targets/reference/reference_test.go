@@ -79,10 +79,7 @@ func TestMigrateUnderWrites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	moves, err := targets.PlanMoves(topology, 30)
-	if err != nil {
-		t.Fatal(err)
-	}
+	moves := targets.PlanBetween(topology, []int{0}, []int{len(topology.Nodes) - 1}, 30)
 	moving := map[slot.Slot]bool{}
 	for _, move := range moves {
 		moving[move.Slot] = true

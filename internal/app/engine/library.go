@@ -19,7 +19,7 @@ func observeLibrary(_ context.Context, e *engine, m *measurement) (observer, err
 	if _, ok := e.driver.(targets.LibraryReporter); !ok {
 		return observer{}, nil
 	}
-	stages := results.NewStagesFor(e.driver.Workers())
+	stages := results.NewStages(e.driver.Workers())
 	start := func() { m.library = watchLibrary(e.driver) }
 	stop := func() part {
 		m.library.end()

@@ -103,10 +103,7 @@ func TestRunFindsLostAndDoubledKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := fake.NewCluster(3, true)
 		plan, _ := fakePlan(t, c)
-		moves, err := targets.PlanMoves(c.Owners, plan.Migrate)
-		if err != nil {
-			t.Fatal(err)
-		}
+		moves := targets.PlanBetween(c.Owners, []int{1}, []int{2}, plan.Migrate)
 		keys := keysIn(plan.Workload, moves)
 		c.Lose, c.Double = keys[0], keys[1]
 		// The workload only reads. So neither the lost key nor the

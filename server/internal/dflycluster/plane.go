@@ -43,12 +43,6 @@ type Plane struct {
 	follow func(primary slot.Node)
 }
 
-// New returns a control plane in which the node self is alone and owns no
-// slots. nowMillis returns the Unix time in milliseconds. Call Close when done.
-func New(st store.Store, self topology.Node, nowMillis func() int64) *Plane {
-	return Over(topology.NewHolder(topology.New(st.Count(), self)), st, nowMillis)
-}
-
 // Over returns a control plane that continues with the topology in holder. From
 // then on, only the control plane may change it.
 func Over(holder *topology.Holder, st store.Store, nowMillis func() int64) *Plane {

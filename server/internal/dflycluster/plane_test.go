@@ -19,7 +19,8 @@ const nowMillis = 1_700_000_000_000
 // keys-1 hold one key each.
 func newPlane(t *testing.T, keys int) (*Plane, *store.Arena) {
 	st := store.NewArena(slot.DefaultCount, 1)
-	p := New(st, topology.Node{Node: slot.Node{ID: "a", Port: 1}}, func() int64 { return nowMillis })
+	self := topology.Node{Node: slot.Node{ID: "a", Port: 1}}
+	p := Over(topology.NewHolder(topology.New(st.Count(), self)), st, func() int64 { return nowMillis })
 	t.Cleanup(func() {
 		if err := p.Close(); err != nil {
 			t.Error(err)

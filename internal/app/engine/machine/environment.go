@@ -23,7 +23,7 @@ func Describe() results.Environment {
 		CPUs:          len(host.CPUsOf(m.Cores)),
 		CPUModel:      m.CPUModel,
 		MemoryBytes:   uint64(m.MemoryBytes),
-		Machine:       new(results.Machine(host.This())),
+		Machine:       new(host.This()),
 		CPUQuota:      m.CPUQuota,
 		GOMAXPROCS:    runtime.GOMAXPROCS(0),
 		Governor:      host.Local().Governor(),
@@ -47,7 +47,7 @@ func OfServer(pid int) *results.Machine {
 	if len(m.Cores) == 0 || reflect.DeepEqual(m, host.Actual()) {
 		return nil
 	}
-	return new(results.Machine(m))
+	return &m
 }
 
 // Usage holds the total CPU time that the machine and this process had used at

@@ -14,18 +14,48 @@ import (
 	"slotbench/targets"
 )
 
-// TestMovesMatchPlanMoves checks that a migration without a source and a
-// destination gets the same moves as from targets.PlanMoves.
-func TestMovesMatchPlanMoves(t *testing.T) {
-	for _, nodes := range []int{2, 3, 5} {
-		topology := slot.Even(slot.DefaultCount, make([]slot.Node, nodes))
-		want, err := targets.PlanMoves(topology, 100)
-		if err != nil {
-			t.Fatal(err)
+// TestMovesWithoutSides checks the choice of nodes for a migration that names neither a source nor a destination.
+func TestMovesWithoutSides(t *testing.T) {
+	named := func(n int) (nodes []slot.Node) {
+		for i := range n {
+			nodes = append(nodes, slot.Node{Host: "h", Port: i + 1})
 		}
-		got, err := newMoveModel(topology, targets.Description{}).Moves(&timeline.Event{Slots: 100})
-		if err != nil || !slices.Equal(got, want) {
-			t.Errorf("%d nodes: %v, %v", nodes, got[:2], err)
+		return nodes
+	}
+	ranges := func(nodes int, owned ...slot.Range) *slot.Topology {
+		topology := slot.NewTopology(slot.MinCount, named(nodes))
+		for node, r := range owned {
+			topology.SetRange(r, node)
+		}
+		return topology
+	}
+	away := ranges(4, slot.Range{First: 0, Last: 9}, slot.Range{First: 10, Last: 99})
+	away.Nodes[2].Away, away.Nodes[3].Away = true, true
+	for name, c := range map[string]struct {
+		topology *slot.Topology
+		n        int
+		want     []targets.Move // nil if the migration is refused
+	}{
+		"equal sizes: from the first node to the last": {
+			ranges(3, slot.Range{First: 0, Last: 99}, slot.Range{First: 100, Last: 199}, slot.Range{First: 200, Last: 299}), 2,
+			[]targets.Move{{Slot: 99, From: 0, To: 2}, {Slot: 98, From: 0, To: 2}},
+		},
+		"from the largest to the smallest": {
+			ranges(3, slot.Range{First: 0, Last: 0}, slot.Range{First: 100, Last: 199}, slot.Range{First: 200, Last: 250}), 1,
+			[]targets.Move{{Slot: 199, From: 1, To: 0}},
+		},
+		"the last is the largest": {
+			ranges(2, slot.Range{First: 0, Last: 9}, slot.Range{First: 10, Last: 99}), 1,
+			[]targets.Move{{Slot: 99, From: 1, To: 0}},
+		},
+		"skips nodes that are away": {away, 1, []targets.Move{{Slot: 99, From: 1, To: 0}}},
+		"no moves":                  {ranges(2, slot.Range{First: 0, Last: 9}), 0, []targets.Move{}},
+		"too many moves":            {ranges(2, slot.Range{First: 0, Last: 9}), 11, nil},
+		"one node only":             {ranges(1, slot.Range{First: 0, Last: 9}), 1, nil},
+	} {
+		moves, err := newMoveModel(c.topology, targets.Description{}).Moves(&timeline.Event{Slots: c.n})
+		if (err != nil) != (c.want == nil) || !slices.Equal(moves, c.want) {
+			t.Errorf("%s: %v, %v; want %v", name, moves, err, c.want)
 		}
 	}
 }
@@ -152,7 +182,7 @@ func TestAim(t *testing.T) {
 	topology := slot.Even(slot.DefaultCount, []slot.Node{{Port: 1}, {Port: 2}, {Port: 3}})
 	for _, aimed := range []slot.Slot{0, 1234, 5461, 10922, 10923, 16383} {
 		for _, n := range []int{1, 2, 50} {
-			moves, err := targets.PlanMoves(topology, n)
+			moves, err := newMoveModel(topology, targets.Description{}).Moves(&timeline.Event{Slots: n})
 			if err != nil {
 				t.Fatal(err)
 			}
