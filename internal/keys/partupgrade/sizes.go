@@ -35,7 +35,7 @@ func toVersion2(f *partfile.File) error {
 		old.sums.addUnasked()
 		old.sums.addRough()
 	}
-	if model != nil && miscountsAll(model) {
+	if model != nil && model.OmitsRoom() {
 		model = nil
 	}
 	if entries := old.sums.entries(); entries.KeyBytes > 0 {
@@ -118,7 +118,8 @@ func (s *sums) scanner() *rdb.Estimator {
 }
 
 // markUncorrected marks a file with collections whose correction needs more than it tells. Since Redis
-// 8.6, that is the length and the encoding of each key. Without names, a file also lacks the classes of its sets.
+// 8.6, that is the length and the encoding of each key; on 6.2, the length of each stream.
+// Without names, a file also lacks the classes of its sets.
 func (f *file) markUncorrected(model *rdb.Estimator) {
 	s := &f.sums
 	for _, in := range s.Read {
@@ -132,7 +133,7 @@ func (f *file) markUncorrected(model *rdb.Estimator) {
 	for _, t := range s.Types {
 		kind := rdb.ParseKind(t.Type)
 		unclearSet := kind == rdb.Set && rdb.ParseEncoding(t.Encoding) == rdb.EncodingUnknown
-		if model.Miscounts(kind) && (miscountsAll(model) || unclearSet) {
+		if model.Miscounts(kind) && (model.OmitsRoom() || unclearSet) {
 			s.Uncorrected = true
 		}
 	}
@@ -175,8 +176,6 @@ func (s *sums) addRough() {
 	s.RoughBytes = lists.SumOf(rough, func(t total) uint64 { return t.Bytes })
 	s.LargestRoughBytes = s.RoughBytes
 }
-
-func miscountsAll(model *rdb.Estimator) bool { return model.Miscounts(rdb.List) }
 
 // addRoom notes the most room that the streams of an RDB file can have. Version 1 counts all of it.
 func (s *sums) addRoom() {

@@ -6,6 +6,7 @@ package rdb
 //   - Since Redis 8.6, that holds for hashes and sorted sets too. It also leaves out the allocator's
 //     rounding, and the free room in a stream's last node.
 //   - Before Redis 8.6, it counts 244 bytes for each node of a stream's radix tree.
+//   - Redis 6.2 leaves out the free room of a stream too. Earlier versions keep none.
 //
 // Valkey has none of these errors since 8.1.
 
@@ -20,6 +21,9 @@ func (e *Estimator) Miscounts(kind Kind) bool {
 		return kind == Stream || (kind == Set && m.smallLists)
 	}
 }
+
+// OmitsRoom reports whether the server's MEMORY USAGE leaves out the free room of streams.
+func (e *Estimator) OmitsRoom() bool { return e.model.omitsRoom }
 
 // MayBeRough reports whether MEMORY USAGE may remain inexact for a large value of this type after its correction.
 func (k Kind) MayBeRough() bool { return k == Hash || k == Set || k == SortedSet || k == Stream }
@@ -86,9 +90,16 @@ func (e *Estimator) Corrected(u *Usage) (bytes, roomBytes uint64) {
 	head, value := m.head(u)
 	switch {
 	case u.Kind == Stream && m.compact:
-		value, roomBytes = m.correctedStream(value, u)
-	case u.Kind == Stream && value > u.GroupBytes+streamBytes+2*reportedRadixNode:
+		const fixedBytes = reportedStream + reportedNode
+		hasOnlyGroups := u.GroupBytes > 0 && u.Elements == 0 // unless the server refuses XLEN
+		if value > fixedBytes && !hasOnlyGroups {
+			value, roomBytes = m.withRoom(value, fixedBytes, u)
+		}
+	case u.Kind == Stream && value > u.GroupBytes+m.streamStruct()+2*reportedRadixNode:
 		value -= StreamExcessBytes
+		if m.omitsRoom {
+			value, roomBytes = m.withRoom(value, min(value, m.reportedAroundNode()-StreamExcessBytes), u)
+		}
 	case u.Kind == Stream && value > reportedRadixNode: // it has no entries, and so its tree has one node
 		value -= reportedRadixNode - allocatedTree
 	case u.IsTable && u.Elements > 0:
@@ -111,21 +122,18 @@ func (m *model) correctedTable(u *Usage, value uint64) uint64 {
 	return m.table(u.Elements, 0, true) + content
 }
 
-func (m *model) correctedStream(value uint64, u *Usage) (bytes, roomBytes uint64) {
-	const fixedBytes = reportedStream + reportedNode
-	if value <= fixedBytes { // it has no node
-		return value, 0
-	}
-	if u.GroupBytes > 0 && u.Elements == 0 { // it has only groups, unless the server refuses XLEN
-		return value, 0
-	}
+// withRoom adds the rounding and the free room to a stream that has entries. fixedBytes is the
+// part of value that belongs neither to its nodes nor to its groups.
+func (m *model) withRoom(value, fixedBytes uint64, u *Usage) (bytes, roomBytes uint64) {
 	groupBytes := min(u.GroupBytes, value-fixedBytes)
 	content := value - fixedBytes - groupBytes
 	nodes := max((u.Elements+streamNodeEntries-1)/streamNodeEntries, content/StreamNodeBytes+1)
 	last := m.allocated(content)
 	if nodes > 1 { // the last node is half full on average
 		last = content / (2*nodes - 1)
-		value += content / meanRoundingDivisor
+		if m.compact { // on Redis 6.2, the excess of the tree is larger than the rounding
+			value += content / meanRoundingDivisor
+		}
 	} else {
 		value = fixedBytes + groupBytes + last
 	}

@@ -37,3 +37,27 @@ func TestWhichTypesAreMiscounted(t *testing.T) {
 		}
 	}
 }
+
+// The reported sizes are those of Redis 6.2.6. The memory is the rise of its used_memory for each of some
+// thousand such streams, without the 16 bytes of a key in the server's table.
+func TestStreamsOfRedis62HaveTheirRoom(t *testing.T) {
+	e := NewEstimator(Info{Server: "6.2.6"}, false)
+	for name, c := range map[string]struct {
+		reported, memory uint64
+	}{
+		"3 entries of 20 bytes":  {700, 4261},
+		"40 entries of 50 bytes": {3010, 4256},
+	} {
+		bytes, _ := e.Corrected(&Usage{Bytes: c.reported, NameBytes: len("feed:1"), Kind: Stream})
+		if ratio := float64(bytes) / float64(c.memory); ratio < 0.98 || ratio > 1.02 {
+			t.Errorf("%s: %d bytes, want %d", name, bytes, c.memory)
+		}
+	}
+	if e.LacksGroups(&Usage{Bytes: 608, NameBytes: len("feed:1"), Kind: Stream}) {
+		t.Error("the group of an empty stream is overlooked")
+	}
+	before := NewEstimator(Info{Server: "6.0.20"}, false)
+	if bytes, room := before.Corrected(&Usage{Bytes: 700, NameBytes: len("feed:1"), Kind: Stream}); bytes > 700 || room > 0 {
+		t.Errorf("Redis 6.0 keeps no room, but the stream has %d bytes, with %d of room", bytes, room)
+	}
+}

@@ -91,6 +91,11 @@ type model struct {
 	// pendingByID is true if a further tree leads from each pending entry of a
 	// stream to its groups (Redis 8.2).
 	pendingByID bool
+	// withoutLag is true if a stream and its groups have no counters for their lag, and
+	// MEMORY USAGE counts only the bytes in use of its nodes (before Redis 7.0).
+	withoutLag bool
+	// omitsRoom is true if MEMORY USAGE leaves out the free room of a stream's last node (Redis 6.2, and since 8.6).
+	omitsRoom bool
 	// reported is true for Estimator.Reported.
 	reported bool
 	growth
@@ -98,6 +103,7 @@ type model struct {
 
 // The versions in which structures changed, as 10000·major + 100·minor.
 const (
+	version62       = 60200
 	version70       = 70000
 	version72       = 70200
 	version74       = 70400
@@ -182,6 +188,8 @@ func newModel(info *Info, cluster bool) model {
 	}
 	m.pendingByID = info.Product == Redis && version >= version82
 	m.compact = info.Product == Redis && version >= version86
+	m.withoutLag = info.Product == Redis && version < version70
+	m.omitsRoom = m.compact || (m.withoutLag && version >= version62)
 	m.growth = newGrowth(info, version)
 	return m
 }

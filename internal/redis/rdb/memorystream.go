@@ -24,7 +24,7 @@ func (m *model) stream(tree *radixTree, bytes, last uint64) uint64 {
 	if m.compact {
 		bytes += producersBytes
 	}
-	return objectBytes + streamBytes + m.radix(tree) + bytes
+	return objectBytes + m.streamStruct() + m.radix(tree) + bytes
 }
 
 // radix returns the memory of a radix tree.

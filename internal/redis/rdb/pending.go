@@ -39,17 +39,18 @@ func (p *PendingList) Len() uint64 { return p.group.ids }
 // with one node takes a fixed size and one allocation. Groups add to that, and then leave a size that the allocator
 // does not have, except by a chance of about one in a hundred. Redis's own build may give the key's name 8 bytes less.
 func (e *Estimator) LacksGroups(u *Usage) bool {
-	const (
-		fixedBytes     = streamBytes + streamIDBytes + 2*reportedRadixNode
-		groupBytes     = reportedGroup + reportedRadixNode
-		emptyWithGroup = streamBytes + reportedRadixNode + groupBytes
-	)
-	_, value := e.model.head(u)
+	m := &e.model
+	fixedBytes := m.reportedAroundNode()
+	groupBytes := m.groupStruct() + reportedRadixNode
+	emptyWithGroup := m.streamStruct() + reportedRadixNode + groupBytes
+	_, value := m.head(u)
 	switch {
-	case e.model.compact, value == emptyWithGroup, value+pointerBytes == emptyWithGroup:
+	case m.compact, value == emptyWithGroup, value+pointerBytes == emptyWithGroup:
 		return false
 	case value < fixedBytes+groupBytes:
 		return true
+	case m.withoutLag: // the node counts with its length, which can be any
+		return false
 	}
 	node := value - fixedBytes
 	return allocated(node) == node || allocated(node) == node+pointerBytes
@@ -83,7 +84,7 @@ func (e *Estimator) Groups(groups []*PendingList) (sizes GroupSizes) {
 	var references, allPending, mostPending, reported float64
 	for _, list := range groups {
 		sizes.Bytes += list.memory(m)
-		reported += list.reportedBytes()
+		reported += list.reportedBytes(m)
 		references = max(references, list.scale()*float64(m.references(&list.group)))
 		allPending += float64(list.Total)
 		mostPending = max(mostPending, float64(list.Total))
@@ -111,7 +112,7 @@ func (p *PendingList) memory(m *model) float64 {
 }
 
 // reportedBytes returns what MEMORY USAGE before Redis 8.6 counts for the same. It must follow memory.
-func (p *PendingList) reportedBytes() float64 {
+func (p *PendingList) reportedBytes(m *model) float64 {
 	emptyTrees := p.Consumers - min(p.Consumers, uint64(len(p.consumers)))
 	if p.Total == 0 {
 		emptyTrees++
@@ -120,5 +121,5 @@ func (p *PendingList) reportedBytes() float64 {
 	for _, tree := range p.consumers {
 		ofEntries += tree.reportedBytes()
 	}
-	return float64(reportedGroup+p.Consumers*reportedConsumer+emptyTrees*reportedRadixNode) + p.scale()*float64(ofEntries)
+	return float64(m.groupStruct()+p.Consumers*reportedConsumer+emptyTrees*reportedRadixNode) + p.scale()*float64(ofEntries)
 }

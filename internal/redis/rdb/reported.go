@@ -35,3 +35,30 @@ func (m *model) raw(length uint64) uint64 {
 	}
 	return given
 }
+
+// What the counters for the lag of groups add to the structures, since Redis 7.0.
+const (
+	streamLagBytes = 40
+	groupLagBytes  = 8
+)
+
+// streamStruct returns the size of a stream's own structure.
+func (m *model) streamStruct() uint64 {
+	if m.withoutLag {
+		return streamBytes - streamLagBytes
+	}
+	return streamBytes
+}
+
+// groupStruct returns what MEMORY USAGE before Redis 8.6 counts for a group without its tree.
+func (m *model) groupStruct() uint64 {
+	if m.withoutLag {
+		return reportedGroup - groupLagBytes
+	}
+	return reportedGroup
+}
+
+// reportedAroundNode returns what MEMORY USAGE before Redis 8.6 counts for a stream with one node, without that node.
+func (m *model) reportedAroundNode() uint64 {
+	return m.streamStruct() + streamIDBytes + 2*reportedRadixNode
+}
