@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/base/filelock"
 	"slotbench/server"
+	"slotbench/server/internal/persist"
 )
 
 // dataLocks keeps nodes in one folder from overwriting each other's data. A node takes the lock of
@@ -76,6 +77,9 @@ func (l *dataLock) take() error {
 		return fmt.Errorf("another server writes %s, and each would overwrite the other's keys: %s", l.data, l.advice)
 	}
 	l.held = file
+	if file != nil {
+		persist.RemoveUnfinished(l.data)
+	}
 	return nil
 }
 

@@ -39,6 +39,22 @@ func TestSecondOwnerOfDataFilesIsRefused(t *testing.T) {
 	}
 }
 
+func TestOwnerRemovesTheSnapshotsThatCrashesHaveLeft(t *testing.T) {
+	dir := t.TempDir()
+	stays := map[string]bool{".dump.rdb4611686018427387904": false, ".dump.rdb20270110093000": true, ".other.rdb4611686018427387904": true}
+	for name := range stays {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("REDIS"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	startNode(t, savingIn(dir))
+	for name, want := range stays {
+		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != want {
+			t.Errorf("%s: want it to stay: %v; got %v", name, want, err)
+		}
+	}
+}
+
 // Nodes that save nothing by themselves share a folder, until a command makes a second one write.
 func TestCommandsWriteNoFileOfAnotherNode(t *testing.T) {
 	dir := t.TempDir()

@@ -109,7 +109,7 @@ func TestRewriteLeavesThreeFiles(t *testing.T) {
 	}
 	m.must(m.aof.Flush())
 	before := m.aof.State()
-	for _, name := range []string{"temp-rewriteaof-bg-1.aof", "temp-appendonly.aof.incr", ".appendonly.aof.manifest123"} {
+	for _, name := range []string{"temp-rewriteaof-bg-1.aof", "temp-appendonly.aof.incr", ".appendonly.aof.manifest4611686018427387904"} {
 		m.must(os.WriteFile(filepath.Join(dir, "appendonlydir", name), []byte("x"), 0o600))
 	}
 	m.must(m.aof.TurnOff())

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"slotbench/internal/redis/aof"
 )
@@ -16,8 +15,7 @@ import (
 const (
 	temporaryBase      = "temp-rewriteaof-bg-%d.aof" // %d is the process ID
 	temporaryBases     = "temp-rewriteaof-*.aof"
-	temporaryIncrement = "temp-%s.incr"                       // %s is appendfilename
-	temporaryManifests = ".*" + aof.ManifestSuffix + "[0-9]*" // as replaceFile names them
+	temporaryIncrement = "temp-%s.incr" // %s is appendfilename
 )
 
 // aofFolder is the folder of an append-only file.
@@ -106,10 +104,10 @@ func (f aofFolder) tidy(m aof.Manifest) aof.Manifest {
 // removeTemporary deletes the files of interrupted rewrites.
 func (f aofFolder) removeTemporary() {
 	names, _ := fs.Glob(os.DirFS(f.path), temporaryBases) // the error can be ignored, since the pattern is valid
-	manifests, _ := fs.Glob(os.DirFS(f.path), temporaryManifests)
-	for _, name := range slices.Concat(names, manifests, []string{fmt.Sprintf(temporaryIncrement, f.name)}) {
+	for _, name := range append(names, fmt.Sprintf(temporaryIncrement, f.name)) {
 		f.remove(f.file(name))
 	}
+	RemoveUnfinished(f.manifestFile())
 }
 
 func (f aofFolder) remove(name string) {

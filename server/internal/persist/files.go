@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 
 	"github.com/google/renameio/v2"
 )
@@ -15,6 +17,23 @@ const (
 	folderPerm   = 0o700
 	partPerm     = 0o644
 )
+
+// randomSuffix matches the number of 63 bits that renameio appends to a temporary file. Its
+// length tells such a file from a user's ".dump.rdb2", also if that ends with a date and a time.
+var randomSuffix = regexp.MustCompile(`^\d{15,19}$`)
+
+// RemoveUnfinished deletes the temporary files that crashes have left while the named file was being
+// replaced. They are hidden and can be large, so nobody else would. The caller must own the named file.
+func RemoveUnfinished(name string) {
+	folder := filepath.Dir(name)
+	entries, _ := os.ReadDir(folder) // a save will report a folder that cannot be read
+	for _, entry := range entries {
+		suffix, found := strings.CutPrefix(entry.Name(), "."+filepath.Base(name))
+		if found && randomSuffix.MatchString(suffix) {
+			_ = os.Remove(filepath.Join(folder, entry.Name())) // a file that stays only takes room
+		}
+	}
+}
 
 // replaceFile replaces the named file with the output of the write function.
 // It writes to a temporary file first, so an error leaves the old file intact.
