@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 )
 
@@ -112,7 +113,7 @@ func (s *clientSeries) add(at int, from clientSecond) {
 
 // Result returns the requests of each client, and a warning if the series have reached
 // their limit. Call it after the workers have ended.
-func (r *ClientRecorder) Result() (clients []ClientRequests, notices Notices) {
+func (r *ClientRecorder) Result() (clients []ClientRequests, notices notice.List) {
 	var rec Record
 	r.Fill(&rec)
 	return rec.Clients, rec.Notices

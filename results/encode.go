@@ -8,6 +8,8 @@ import (
 	"math"
 	"reflect"
 	"strings"
+
+	"slotbench/internal/base/notice"
 )
 
 // Marshal returns the content of run.json: indented JSON with lists of numbers
@@ -47,7 +49,7 @@ func complete(v reflect.Value, path string, bad *[]string) (ok bool) {
 			v.SetZero()
 		}
 	case reflect.Struct:
-		if v.Type() == reflect.TypeFor[Notice]() { // it has no numbers, and omits an empty list
+		if v.Type() == reflect.TypeFor[notice.Notice]() { // it has no numbers, and omits an empty list
 			break
 		}
 		for i := range v.NumField() {

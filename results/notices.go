@@ -8,22 +8,6 @@ import (
 	"slotbench/internal/base/notice"
 )
 
-// What qualifies a result. For all fields and methods, run
-//
-//	go doc -all slotbench/internal/base/notice
-type (
-	// Notice has a Code, a Severity, the Metrics that it affects, and a Text.
-	Notice = notice.Notice
-	// Notices holds the notices of a result.
-	Notices = notice.List
-	// NoticeKind is what all notices of one code have in common.
-	NoticeKind = notice.Kind
-	// NoticeCode identifies a kind of notice. Unlike its text, it never changes.
-	NoticeCode = notice.Code
-	// NoticeSeverity is "error", "warning" or "note".
-	NoticeSeverity = notice.Severity
-)
-
 // The kinds of notices that repeat a field of a Record.
 var (
 	RequestsFailed = notice.Define("requests_failed", notice.Warning) // ErrorExamples
@@ -50,11 +34,11 @@ var (
 )
 
 // Notify adds notices to the record.
-func (r *Record) Notify(notices ...Notice) { r.Notices.Add(notices...) }
+func (r *Record) Notify(notices ...notice.Notice) { r.Notices.Add(notices...) }
 
 // AllNotices returns the record's Notices, and those that follow from Partial and Harm.
 // Marshal stores all of them.
-func (r *Record) AllNotices() Notices {
+func (r *Record) AllNotices() notice.List {
 	all := slices.Clone(r.Notices)
 	if r.Partial != "" && !all.Has(RunPartial) {
 		all.Add(RunPartial.New("the run is partial: " + r.Partial))

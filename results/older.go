@@ -65,7 +65,7 @@ func (r *Record) convertChecks(old *schema1) {
 			r.ErrorExamples = cmp.Or(r.ErrorExamples, replies)
 		}
 		switch {
-		case slices.ContainsFunc(stored, func(n Notice) bool { return n.Text == check.Text && n.Serious() == isWarning }):
+		case slices.ContainsFunc(stored, func(n notice.Notice) bool { return n.Text == check.Text && n.Serious() == isWarning }):
 		case !isWarning:
 			r.Notify(notice.FromSentences(notice.Note, check.Text)...)
 		case hasFailed:
@@ -143,7 +143,7 @@ func (r *Record) endedAfterLoad(m *Migration) bool {
 // the command line and the workload tell.
 func (r *Record) showsGivenConnections() bool {
 	limits := r.Notices.Of(notice.Kind{Code: "connections_limit"})
-	if slices.ContainsFunc(limits, func(n Notice) bool { return !n.Serious() }) { // otherwise it was a warning
+	if slices.ContainsFunc(limits, func(n notice.Notice) bool { return !n.Serious() }) { // otherwise it was a warning
 		return true
 	}
 	searched := r.Config.StartConnections > 0

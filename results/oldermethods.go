@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"slotbench/internal/base/notice"
 )
 
 // Schema 1 has no Methods. This file derives them from the marks that later releases added to their
@@ -130,7 +132,7 @@ func (r *Record) isDiluted(e Event) bool {
 
 // deriveSkewMethods sets the methods of a record whose skew counts the replies of each node.
 func (r *Record) deriveSkewMethods() {
-	mergedDatabases := slices.ContainsFunc(r.Notices, func(n Notice) bool { return n.Code == "trace_altered" && n.Subject == "databases" })
+	mergedDatabases := slices.ContainsFunc(r.Notices, func(n notice.Notice) bool { return n.Code == "trace_altered" && n.Subject == "databases" })
 	switch {
 	case r.Config.KeyShift() != 0:
 		r.Methods[MethodKeySkew] = skewOfPrefix

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 )
 
@@ -40,7 +41,7 @@ type Result struct {
 	Windows      []EventWindow // in the order in which they were opened
 	Outside      *Latency      // see Record.Outside
 	Throughputs  *Throughputs  // see Record.Throughputs
-	Notices      Notices
+	Notices      notice.List
 }
 
 // NodeResult holds the figures of one node.
@@ -330,7 +331,7 @@ func hottestSlots(counts []int64, top int) (used int, hottest []HotSlot) {
 const notedOverrun = 1.05
 
 // notices returns what readers need to judge the numbers.
-func (r *Recorder) notices(m *shard, t Totals) (found Notices) {
+func (r *Recorder) notices(m *shard, t Totals) (found notice.List) {
 	var over, negative int64
 	for i := range m.ops {
 		over += m.ops[i].response.over

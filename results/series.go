@@ -3,6 +3,8 @@ package results
 import (
 	"math"
 	"sync"
+
+	"slotbench/internal/base/notice"
 )
 
 // spanCounts counts the requests that ended in one interval.
@@ -103,7 +105,7 @@ func (t *series) spanAt(instant int64) *span {
 }
 
 // notices says whether the spans are wider than the interval that was asked for.
-func (t *series) notices() (found Notices) {
+func (t *series) notices() (found notice.List) {
 	if t.width > t.step {
 		found.Addf(intervalsWidened, "the time series has intervals of %g s, because it is limited to %d intervals", float64(t.width)/1e9, MaxIntervals)
 	}

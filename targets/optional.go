@@ -8,6 +8,9 @@ import (
 	"context"
 	"time"
 
+	"slotbench/internal/load/request"
+	"slotbench/internal/redis/keyspace"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 )
 
@@ -15,7 +18,7 @@ import (
 // it, NodeStats.Keys decides whether a node holds the keys of others.
 type KeyspaceReader interface {
 	// Keyspace finds out whether a node holds keys, how many, and in which databases.
-	Keyspace(ctx context.Context, node int) Keyspace
+	Keyspace(ctx context.Context, node int) keyspace.Keyspace
 }
 
 // DatabaseCounter is a Cluster whose nodes may have several databases. A rollback then
@@ -58,7 +61,7 @@ type ReplicasLister interface {
 type StandbyReporter interface {
 	// Standby returns the statistics of the replicas. It leaves out those that do not
 	// answer, and returns an error that names them.
-	Standby(ctx context.Context) ([]NodeStats, error)
+	Standby(ctx context.Context) ([]serverinfo.Stats, error)
 }
 
 // SwitchReporter is a Cluster whose primaries may be replaced from outside, by
@@ -176,7 +179,7 @@ type FaultReporter interface {
 
 // LibraryReporter is a Driver that sends the load through a client library.
 type LibraryReporter interface {
-	Driver
+	request.Driver
 	// Library describes the library, and the CPU time that it has used so far.
 	Library() Library
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"testing"
 
+	"slotbench/internal/load/popularity"
+
 	"gonum.org/v1/gonum/stat/distuv"
 )
 
@@ -104,7 +106,7 @@ func TestChiSquareDetectsWrongExponent(t *testing.T) {
 
 func TestZipfExtremes(t *testing.T) {
 	r := newRandom(1, forRequests, 0)
-	for _, exponent := range []float64{0, 1e-12, 1 - 1e-12, 1 + 1e-12, 5, MaxExponent} {
+	for _, exponent := range []float64{0, 1e-12, 1 - 1e-12, 1 + 1e-12, 5, popularity.MaxExponent} {
 		for _, n := range []int64{1, 3, 1 << 20, MaxKeys} {
 			z := newZipf(n, exponent)
 			for range 1000 {
@@ -171,7 +173,7 @@ func TestPopularityShares(t *testing.T) {
 	}
 	exponent := 1.21
 	var even, hot, back [keys]float64
-	latest := zipfShares(DefaultExponent)
+	latest := zipfShares(popularity.DefaultExponent)
 	for i := range keys {
 		even[i] = 1.0 / keys
 		hot[i] = 0.2 / 800

@@ -3,6 +3,8 @@ package workloads
 import (
 	"math"
 	"testing"
+
+	"slotbench/internal/load/request"
 )
 
 func FuzzHot(f *testing.F) {
@@ -22,7 +24,7 @@ func FuzzHot(f *testing.F) {
 		shares, _ := w.SlotShares()
 		source := w.Stream(0)
 		for range requests {
-			var r Request
+			var r request.Request
 			source.Next(&r)
 			shares[r.Slot] -= 1.0 / requests
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // jobs returns what a request of a command line does to queues.
-func (r *requestProgram) jobs() (sum Jobs) {
+func (r *requestProgram) jobs() (sum keyspec.Jobs) {
 	for _, call := range r.calls {
 		one := keyspec.JobsOf(call.patterns())
 		if call.verb == "SPOP" || strings.HasPrefix(strings.TrimPrefix(call.verb, "B"), "Z") { // what refills a set is not counted

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"slotbench/internal/base/hash"
+	"slotbench/internal/load/popularity"
 )
 
 func init() { implementations[ScrambledZipf] = implementation{build: newScrambledZipf} }
@@ -34,7 +35,7 @@ const (
 
 var (
 	// firstTwoRanks is the probability of the ranks 0 and 1 together.
-	firstTwoRanks = (1 + math.Pow(2, -DefaultExponent)) / scrambledZeta
+	firstTwoRanks = (1 + math.Pow(2, -popularity.DefaultExponent)) / scrambledZeta
 	// scrambledEta makes the curve of the other ranks begin where these two end.
 	scrambledEta = (1 - math.Pow(2/scrambledRanks, 1.0/scrambledPower)) / (1 - firstTwoRanks)
 )

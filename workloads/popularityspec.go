@@ -46,33 +46,6 @@ type Popularity struct {
 	Deviation *float64 `yaml:"stddev,omitempty" json:"stddev,omitempty"` // default 1/6
 }
 
-// The defaults of exponential popularity, as in YCSB: 95 % of the requests go to
-// the first 85.7 % of the data.
-const (
-	DefaultPercentile = popularity.DefaultPercentile
-	DefaultFraction   = popularity.DefaultFraction
-)
-
-// The defaults of gaussian popularity, as in memtier_benchmark: the middle key
-// is the hottest, and the ends are three standard deviations away.
-const (
-	DefaultMean      = popularity.DefaultMean
-	DefaultDeviation = popularity.DefaultDeviation
-)
-
-// DefaultExponent is the Zipf constant of YCSB.
-const DefaultExponent = popularity.DefaultExponent
-
-// MaxExponent is the largest exponent of Zipf's law.
-const MaxExponent = popularity.MaxExponent
-
-// The defaults of hotspot popularity, as in YCSB: a fifth of the data gets four
-// fifths of the requests.
-const (
-	DefaultHotData     = popularity.DefaultHotData
-	DefaultHotRequests = popularity.DefaultHotRequests
-)
-
 // String returns the kind and its parameters in words, as reports show them.
 func (p Popularity) String() string { return p.fields().String() }
 

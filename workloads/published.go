@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/typed"
+	"slotbench/internal/load/popularity"
 	"slotbench/internal/text/human"
 )
 
@@ -51,7 +52,7 @@ func (p *Published) validate(f *Faults) {
 	}
 	check("key_bytes", lists.ValueOr(p.KeyBytes, 0), MaxKeySize)
 	check("value_bytes", lists.ValueOr(p.ValueBytes, 0), MaxCallBytes)
-	check("exponent", lists.ValueOr(p.Exponent, 0), MaxExponent)
+	check("exponent", lists.ValueOr(p.Exponent, 0), popularity.MaxExponent)
 	check("misses", lists.ValueOr(p.Misses, 0), 100)
 	check("used_once", lists.ValueOr(p.UsedOnce, 0), 100)
 	check("first_uses", lists.ValueOr(p.FirstUses, 0), 100)

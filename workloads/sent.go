@@ -202,7 +202,7 @@ func fitZipf(n int64, meanLog float64, draws int64) (exponent, margin float64) {
 		return expected > meanLog
 	}
 	if tooSmall(0) {
-		exponent = bisect(0, MaxExponent, 60, tooSmall)
+		exponent = bisect(0, popularity.MaxExponent, 60, tooSmall)
 	}
 	_, variance := logRank(n, exponent)
 	if variance <= 0 || draws == 0 {

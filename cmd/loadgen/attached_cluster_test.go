@@ -20,7 +20,6 @@ import (
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
-	"slotbench/targets/nodes"
 )
 
 // foreignCluster is a running cluster to which the tested run attaches. It has
@@ -178,10 +177,10 @@ func (c *foreignCluster) must(i int, words ...any) string {
 }
 
 // view returns a server's view of the cluster.
-func (c *foreignCluster) view(i int) nodes.View {
+func (c *foreignCluster) view(i int) clusternodes.View {
 	text, err := c.do(i, "CLUSTER", "NODES")
 	if err != nil {
-		return nodes.View{}
+		return clusternodes.View{}
 	}
 	view, err := clusternodes.ParseView(text, "127.0.0.1")
 	if err != nil {

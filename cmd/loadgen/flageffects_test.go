@@ -12,6 +12,7 @@ import (
 
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/run/system"
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
 	"slotbench/results"
@@ -183,7 +184,7 @@ func TestCommandThatReachesOneKey(t *testing.T) {
 		"'SET user v'": false, "'SET user {n}' --keys 500": false,
 	} {
 		rec := simulate(t, systems{sysA: nil}.open, "run --rate 200 --duration 1s --migrate 0 --files=false --command "+flags).exits(exitOK).record()
-		warned := slices.ContainsFunc(rec.Notices, func(n results.Notice) bool { return n.Code == "keys_unreached" })
+		warned := slices.ContainsFunc(rec.Notices, func(n notice.Notice) bool { return n.Code == "keys_unreached" })
 		if warned != warns || rec.ReachableKeys == nil || *rec.ReachableKeys != 1 {
 			t.Errorf("%s: want one key, and a warning: %v; got %v", flags, warns, rec.Notices)
 		}

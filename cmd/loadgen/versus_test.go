@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -46,7 +47,7 @@ func TestVersus(t *testing.T) {
 			t.Errorf("side %d: %s with %d runs, want %s with 2", i, s.Name, s.Runs, name)
 		}
 	}
-	if len(c.Gates) != 2 || c.Gates[0].Outcome != compare.Held {
+	if len(c.Gates) != 2 || c.Gates[0].Outcome != gate.Held {
 		t.Errorf("gates %+v", c.Gates)
 	}
 	folders, err := filepath.Glob(filepath.Join(p.out, "*", results.RunFile))

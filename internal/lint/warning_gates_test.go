@@ -11,6 +11,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -157,5 +158,5 @@ func decides(t *testing.T, rec *results.Record, metric string) bool {
 	}
 	value, _ := m.Value(rec)
 	judged := compare.JudgeRun([]compare.Gate{{Metric: m, Less: true, Limit: 1.05 * value}, {Metric: m, Less: true, Limit: 0.95 * value}}, rec)
-	return !slices.ContainsFunc(judged, func(r compare.GateResult) bool { return r.Outcome == compare.CannotTell })
+	return !slices.ContainsFunc(judged, func(r gate.Result) bool { return r.Outcome == gate.CannotTell })
 }

@@ -3,6 +3,7 @@ package compare
 import (
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -13,10 +14,10 @@ func TestGateOfASystemThatFallsBehind(t *testing.T) {
 		answered   int64 // in 10 s
 		gate, want string
 	}{
-		{4000, "p99 < 2s", Held},
-		{3000, "p99 < 2s", CannotTell},
-		{3000, "p99 < 500ms", Broken},
-		{3000, "service.p99 < 2s", Held},
+		{4000, "p99 < 2s", gate.Held},
+		{3000, "p99 < 2s", gate.CannotTell},
+		{3000, "p99 < 500ms", gate.Broken},
+		{3000, "service.p99 < 2s", gate.Held},
 	} {
 		gate, err := ParseGate(test.gate)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
 )
@@ -137,31 +138,31 @@ func TestSystematicErrorsLimitConclusionsAndGates(t *testing.T) {
 		base, other          Side
 		gate, outcome, gated string // the outcome is that of the gate's metric
 	}{
-		"a small difference": {exact("A", 1), exact("B", 1.017), "p99 < +1%", Worse, Broken},
-		"a tiny one":         {exact("A", 1), exact("B", 0.9974), "memory < +1%", Negligible, Held},
-		"existing servers":   {exact("A", 1, existing), exact("B", 1.017, existing), "p99 < +5%", Negligible, Held},
+		"a small difference": {exact("A", 1), exact("B", 1.017), "p99 < +1%", Worse, gate.Broken},
+		"a tiny one":         {exact("A", 1), exact("B", 0.9974), "memory < +1%", Negligible, gate.Held},
+		"existing servers":   {exact("A", 1, existing), exact("B", 1.017, existing), "p99 < +5%", Negligible, gate.Held},
 		"a small one at loadgen's limit": {changed(exact("A", 1, closedLoop), 2, clientBound), exact("B", 1.017, closedLoop),
-			"throughput > -1%", NoClaim, CannotTell},
+			"throughput > -1%", NoClaim, gate.CannotTell},
 		"a large one at loadgen's limit": {exact("A", 1, closedLoop, clientBound), exact("B", 1.5, closedLoop, clientBound),
-			"throughput > -5%", Worse, Broken},
+			"throughput > -5%", Worse, gate.Broken},
 		"idle servers at loadgen's limit": {exact("A", 1, closedLoop, clientBound, idle), exact("B", 1, closedLoop, clientBound, idle),
-			"throughput > -5%", NoneShown, CannotTell},
-		"noise on the candidate":     {exact("A", 1, openLoop), exact("B", 1, openLoop, noisy(3)), "p99 < +10%", NoClaim, CannotTell},
-		"more than that noise":       {exact("A", 1, openLoop), exact("B", 2, openLoop, noisy(3)), "p99 < +10%", Worse, Broken},
-		"noise on the baseline":      {exact("A", 1, openLoop, noisy(3)), exact("B", 2, openLoop), "p99 < +10%", NoClaim, CannotTell},
-		"memory next to noise":       {exact("A", 1, openLoop, grew(3e6)), exact("B", 1.2, openLoop, noisy(3), grew(5e6)), "memory < +10%", Worse, Broken},
-		"a larger empty process":     {exact("A", 1, grew(3e6)), exact("B", 1.2, grew(3e6)), "memory < +10%", NoClaim, Broken},
-		"a stall that was dropped":   {exact("A", 1), exact("B", 1, stalled), "p99 < +10%", NoClaim, CannotTell},
-		"the median next to it":      {exact("A", 1), exact("B", 1, stalled), "p50 < +10%", NoneShown, Held},
-		"a stall that came again":    {exact("A", 1), exact("B", 2, stalled, again), "p99 < +10%", Worse, Broken},
-		"memory from earlier use":    {exact("A", 1, existing, grew(1e6)), exact("B", 4, existing, grew(1e6)), "memory < +10%", NoClaim, CannotTell},
-		"memory of the run's keys":   {exact("A", 1, existing, grew(1e6)), exact("B", 2, existing, grew(9e6)), "memory < +10%", Worse, Broken},
-		"another CPU model":          {exact("A", 1, onCPU("old")), exact("B", 0.8, onCPU("new")), "p99 < +10%", NoClaim, CannotTell},
-		"an unknown CPU model":       {exact("A", 1, onCPU("")), exact("B", 1.46, onCPU("new")), "p99 < +10%", Worse, Broken},
-		"priorities":                 {exact("A", 1, nice(0)), exact("B", 1.46, nice(10)), "p99 < +10%", NoClaim, CannotTell},
-		"priorities without a wait":  {exact("A", 1, nice(0), quiet), exact("B", 1.46, nice(10), quiet), "p99 < +10%", Worse, Broken},
-		"memory of a used server":    {exact("A", 1, existing), exact("B", 0.5), "memory < +10%", NoClaim, CannotTell},
-		"an absolute gate and noise": {exact("A", 1, openLoop), exact("B", 1, openLoop, noisy(3)), "p99 < 500us", NoClaim, CannotTell},
+			"throughput > -5%", NoneShown, gate.CannotTell},
+		"noise on the candidate":     {exact("A", 1, openLoop), exact("B", 1, openLoop, noisy(3)), "p99 < +10%", NoClaim, gate.CannotTell},
+		"more than that noise":       {exact("A", 1, openLoop), exact("B", 2, openLoop, noisy(3)), "p99 < +10%", Worse, gate.Broken},
+		"noise on the baseline":      {exact("A", 1, openLoop, noisy(3)), exact("B", 2, openLoop), "p99 < +10%", NoClaim, gate.CannotTell},
+		"memory next to noise":       {exact("A", 1, openLoop, grew(3e6)), exact("B", 1.2, openLoop, noisy(3), grew(5e6)), "memory < +10%", Worse, gate.Broken},
+		"a larger empty process":     {exact("A", 1, grew(3e6)), exact("B", 1.2, grew(3e6)), "memory < +10%", NoClaim, gate.Broken},
+		"a stall that was dropped":   {exact("A", 1), exact("B", 1, stalled), "p99 < +10%", NoClaim, gate.CannotTell},
+		"the median next to it":      {exact("A", 1), exact("B", 1, stalled), "p50 < +10%", NoneShown, gate.Held},
+		"a stall that came again":    {exact("A", 1), exact("B", 2, stalled, again), "p99 < +10%", Worse, gate.Broken},
+		"memory from earlier use":    {exact("A", 1, existing, grew(1e6)), exact("B", 4, existing, grew(1e6)), "memory < +10%", NoClaim, gate.CannotTell},
+		"memory of the run's keys":   {exact("A", 1, existing, grew(1e6)), exact("B", 2, existing, grew(9e6)), "memory < +10%", Worse, gate.Broken},
+		"another CPU model":          {exact("A", 1, onCPU("old")), exact("B", 0.8, onCPU("new")), "p99 < +10%", NoClaim, gate.CannotTell},
+		"an unknown CPU model":       {exact("A", 1, onCPU("")), exact("B", 1.46, onCPU("new")), "p99 < +10%", Worse, gate.Broken},
+		"priorities":                 {exact("A", 1, nice(0)), exact("B", 1.46, nice(10)), "p99 < +10%", NoClaim, gate.CannotTell},
+		"priorities without a wait":  {exact("A", 1, nice(0), quiet), exact("B", 1.46, nice(10), quiet), "p99 < +10%", Worse, gate.Broken},
+		"memory of a used server":    {exact("A", 1, existing), exact("B", 0.5), "memory < +10%", NoClaim, gate.CannotTell},
+		"an absolute gate and noise": {exact("A", 1, openLoop), exact("B", 1, openLoop, noisy(3)), "p99 < 500us", NoClaim, gate.CannotTell},
 	} {
 		g, err := ParseGate(c.gate)
 		if err != nil {
@@ -171,7 +172,7 @@ func TestSystematicErrorsLimitConclusionsAndGates(t *testing.T) {
 		if change := got.Against[0].Change(g.Metric.Name); change.Outcome != c.outcome {
 			t.Errorf("%s: %s (%s), want %s", name, change.Outcome, change.Note, c.outcome)
 		}
-		if r := got.Judge([]Gate{g})[0]; r.Outcome != c.gated || (r.Outcome == CannotTell) != (r.Why != "") {
+		if r := got.Judge([]Gate{g})[0]; r.Outcome != c.gated || (r.Outcome == gate.CannotTell) != (r.Why != "") {
 			t.Errorf("%s: the gate is %s (%s), want %s", name, r.Outcome, r.Why, c.gated)
 		}
 	}
@@ -197,7 +198,7 @@ func TestStallInOneRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for stalled, want := range []string{Held, CannotTell} {
+	for stalled, want := range []string{gate.Held, gate.CannotTell} {
 		c := comparison(t, timed("A", 0), timed("B", stalled))
 		for _, r := range c.Judge(gates) {
 			if r.Outcome != want {
@@ -226,11 +227,11 @@ func TestGatesNextToErrors(t *testing.T) {
 		gates, want []string
 	}{
 		"rare errors that a gate accepts": {exact("A", 1), changed(exact("B", 1), 1, failing(1)),
-			[]string{"p99 < +10%", "errors < 0.1%"}, []string{Held, Held}},
-		"rare errors without such a gate": {exact("A", 1), changed(exact("B", 1), 1, failing(1)), []string{"p99 < +10%"}, []string{CannotTell}},
-		"a rare error of the baseline":    {changed(exact("A", 1), 1, failing(1)), exact("B", 1.3), []string{"memory < +10%"}, []string{Broken}},
+			[]string{"p99 < +10%", "errors < 0.1%"}, []string{gate.Held, gate.Held}},
+		"rare errors without such a gate": {exact("A", 1), changed(exact("B", 1), 1, failing(1)), []string{"p99 < +10%"}, []string{gate.CannotTell}},
+		"a rare error of the baseline":    {changed(exact("A", 1), 1, failing(1)), exact("B", 1.3), []string{"memory < +10%"}, []string{gate.Broken}},
 		"many errors in one run": {exact("A", 1), changed(exact("B", 1), 1, failing(40)),
-			[]string{"p99 < +10%", "errors < 0.1%"}, []string{CannotTell, Broken}},
+			[]string{"p99 < +10%", "errors < 0.1%"}, []string{gate.CannotTell, gate.Broken}},
 	} {
 		gates, err := ParseGates(c.gates)
 		if err != nil {

@@ -35,18 +35,18 @@ func TestGatesOfAFailover(t *testing.T) {
 		want   want
 	}{
 		"as planned": {func(*results.Record) {}, want{
-			"downtime < 3s": Broken, "downtime <= 3s": Held, "pause < 4s": Held, "lost-writes < 1": Broken, "lost-writes <= 2": Held,
-			"errors < 1": Broken, "errors < 6": Held, "errors < 0.01": Held, "errors < 0%": Broken, "during.max < 1s": Broken,
+			"downtime < 3s": gate.Broken, "downtime <= 3s": gate.Held, "pause < 4s": gate.Held, "lost-writes < 1": gate.Broken, "lost-writes <= 2": gate.Held,
+			"errors < 1": gate.Broken, "errors < 6": gate.Held, "errors < 0.01": gate.Held, "errors < 0%": gate.Broken, "during.max < 1s": gate.Broken,
 			"during.p99 < 1h": gate.NotMeasured, "lost < 1": gate.NotMeasured, "skew < 9": gate.NotMeasured,
 		}},
-		"unplanned": {func(r *results.Record) { r.Verdict.Status = results.Errors }, want{"downtime < 1s": Broken, "downtime < 4s": Held}},
+		"unplanned": {func(r *results.Record) { r.Verdict.Status = results.Errors }, want{"downtime < 1s": gate.Broken, "downtime < 4s": gate.Held}},
 		"under heavy noise": {func(r *results.Record) {
 			r.Environment.OthersShare = 0.9
 			r.Environment.Waits = &results.CPUWaits{OthersShare: 0.7}
-		}, want{"downtime < 2s": Broken, "pause < 2s": Broken, "downtime < 2.9s": gate.InDoubt}},
-		"unnoticed": {func(r *results.Record) { r.Events[0].Unavailable = nil }, want{"downtime < 100ms": Held, "downtime < 1ms": gate.InDoubt}},
+		}, want{"downtime < 2s": gate.Broken, "pause < 2s": gate.Broken, "downtime < 2.9s": gate.InDoubt}},
+		"unnoticed": {func(r *results.Record) { r.Events[0].Unavailable = nil }, want{"downtime < 100ms": gate.Held, "downtime < 1ms": gate.InDoubt}},
 		"unfinished": {func(r *results.Record) { r.Events[0].Outage.Unfinished = true },
-			want{"downtime < 1m": gate.OnlyLowerBound, "pause < 1m": gate.OnlyLowerBound, "downtime < 1s": Broken}},
+			want{"downtime < 1m": gate.OnlyLowerBound, "pause < 1m": gate.OnlyLowerBound, "downtime < 1s": gate.Broken}},
 		"a second one is not reached": {func(r *results.Record) { r.Events = append(r.Events, results.Event{Outcome: results.EventNotReached}) },
 			want{"downtime < 1m": gate.OnlyLowerBound, "lost-writes < 9": gate.OnlyLowerBound}},
 		"no event":        {func(r *results.Record) { r.Events = nil }, want{"downtime < 1m": gate.NotMeasured}},
@@ -54,11 +54,11 @@ func TestGatesOfAFailover(t *testing.T) {
 		"no key to read":  {func(r *results.Record) { r.Integrity = &results.Integrity{} }, want{"lost-writes < 9": gate.NotMeasured}},
 		"unreadable keys": {func(r *results.Record) { r.Integrity.Unchecked = 1 }, want{"lost-writes < 9": gate.OnlyLowerBound}},
 		"unserved slots":  {func(r *results.Record) { r.Events[0].Outage.LostWrites = nil }, want{"lost-writes < 9": gate.OnlyLowerBound}},
-		"a partition":     {func(r *results.Record) { r.Events[0].Outage.SplitWrites = new(int64(40)) }, want{"lost-writes < 9": Broken}},
+		"a partition":     {func(r *results.Record) { r.Events[0].Outage.SplitWrites = new(int64(40)) }, want{"lost-writes < 9": gate.Broken}},
 		"timeouts": {func(r *results.Record) {
 			r.Totals.Response = results.Latency{Count: 1000, Mean: 9e3, P95: 300, Max: 1e6, LowerBounds: 1e6}
 			r.Undisturbed = &results.Undisturbed{Response: results.Latency{Count: 900, Max: 400}}
-		}, want{"undisturbed.max < 2s": gate.OnlyLowerBound, "max < 2s": gate.OnlyLowerBound, "mean < 2s": gate.OnlyLowerBound, "p95 < 1ms": Held}},
+		}, want{"undisturbed.max < 2s": gate.OnlyLowerBound, "max < 2s": gate.OnlyLowerBound, "mean < 2s": gate.OnlyLowerBound, "p95 < 1ms": gate.Held}},
 	} {
 		rec := changed(side("A", 1, 1), 1, failover, c.change).Runs[0].Record
 		for text, want := range c.want {
@@ -74,8 +74,8 @@ func TestGatesOnMetricsWithoutARow(t *testing.T) {
 	other.Runs[7].Record.Events[0].Unavailable = new(60.0)
 	c := comparison(t, changed(side("A", 20, 1), 20, failover), other)
 	for text, want := range map[string]string{
-		"downtime < -10%": Broken, "downtime < 2m": Held, "downtime < 50s": Broken,
-		"lost-writes < 40": Broken, "lost-writes <= 40": Held, "errors < 100": Broken, "errors <= 0.5%": Held,
+		"downtime < -10%": gate.Broken, "downtime < 2m": gate.Held, "downtime < 50s": gate.Broken,
+		"lost-writes < 40": gate.Broken, "lost-writes <= 40": gate.Held, "errors < 100": gate.Broken, "errors <= 0.5%": gate.Held,
 	} {
 		if got := c.Judge(gatesOf(t, text))[0]; got.Outcome != want {
 			t.Errorf("%s; want %s", gate.Text(got), want)

@@ -3,6 +3,7 @@ package compare
 import (
 	"slices"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results/assess"
 )
 
@@ -23,7 +24,7 @@ func fallOf(base, other *Summary, m *assess.Metric) (_ Change, fell bool) {
 		return Change{}, false
 	}
 	return Change{
-		Metric: m.Name, Ratio: to.Value / from.Value, Interval: &Interval{Low: 0, High: highest / lowest},
+		Metric: m.Name, Ratio: to.Value / from.Value, Interval: &gate.Interval{Low: 0, High: highest / lowest},
 		bias: biasOf(base, other, m), margin: margin{low: 1, high: 1},
 	}, true
 }

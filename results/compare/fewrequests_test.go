@@ -3,6 +3,7 @@ package compare
 import (
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -24,19 +25,19 @@ func TestAGateOnAPercentileNeedsRequestsToPass(t *testing.T) {
 		requests int64 // in each run
 		want     string
 	}{
-		{"p99 < 1s", 1, 299, CannotTell},
-		{"p99 < 1s", 1, 300, Held},
-		{"p99 < 100us", 1, 20, Broken},
-		{"p50 < 1s", 1, 20, Held},
-		{"max < 1s", 1, 20, Held},
-		{"p99.9 < 1s", 1, 2999, CannotTell},
-		{"SET: p99 < 1s", 1, 2000, CannotTell},
-		{"SET: p99 < 1s", 1, 3000, Held},
-		{"p99 < 1s", 3, 100, Held},
-		{"p99 < 1s", 5, 50, CannotTell},
-		{"p99 < 1s", 5, 60, Held},
-		{"SET: p99 < 1s", 5, 500, CannotTell},
-		{"SET: p99 < 1s", 5, 600, Held},
+		{"p99 < 1s", 1, 299, gate.CannotTell},
+		{"p99 < 1s", 1, 300, gate.Held},
+		{"p99 < 100us", 1, 20, gate.Broken},
+		{"p50 < 1s", 1, 20, gate.Held},
+		{"max < 1s", 1, 20, gate.Held},
+		{"p99.9 < 1s", 1, 2999, gate.CannotTell},
+		{"SET: p99 < 1s", 1, 2000, gate.CannotTell},
+		{"SET: p99 < 1s", 1, 3000, gate.Held},
+		{"p99 < 1s", 3, 100, gate.Held},
+		{"p99 < 1s", 5, 50, gate.CannotTell},
+		{"p99 < 1s", 5, 60, gate.Held},
+		{"SET: p99 < 1s", 5, 500, gate.CannotTell},
+		{"SET: p99 < 1s", 5, 600, gate.Held},
 	} {
 		gates := gatesOf(t, c.gate)
 		runs := changed(side("A", c.runs, 1), c.runs, answering(c.requests))
@@ -53,7 +54,7 @@ func TestAGateOnAPercentileNeedsRequestsToPass(t *testing.T) {
 
 func TestARelativeGateOnAPercentileNeedsRequestsOnBothSides(t *testing.T) {
 	gates := gatesOf(t, "p99 < +50%")
-	for requests, want := range map[[2]int64]string{{60, 60}: Held, {50, 60}: CannotTell, {60, 50}: CannotTell} {
+	for requests, want := range map[[2]int64]string{{60, 60}: gate.Held, {50, 60}: gate.CannotTell, {60, 50}: gate.CannotTell} {
 		base := changed(side("A", 5, 1), 5, answering(requests[0]))
 		other := changed(side("B", 5, 1), 5, answering(requests[1]))
 		if got := comparison(t, base, other).Judge(gates)[0]; got.Outcome != want {

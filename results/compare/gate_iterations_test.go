@@ -3,6 +3,7 @@ package compare
 import (
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
 )
@@ -21,14 +22,14 @@ func TestGateOnFailedIterations(t *testing.T) {
 		own, latency string
 		decides      bool // about the exit code
 	}{
-		{"1", 0, Broken, CannotTell, true},
-		{"200", 0, Broken, CannotTell, true},
-		{"201", 0, Held, Held, true},
-		{"25%", 0, Held, Held, true},
-		{"0.25", 0, Held, Held, true},
-		{"0.15", 0, Broken, CannotTell, true},
-		{"25%", 1, Held, CannotTell, false},
-		{"+50%", 0, CannotTell, CannotTell, false},
+		{"1", 0, gate.Broken, gate.CannotTell, true},
+		{"200", 0, gate.Broken, gate.CannotTell, true},
+		{"201", 0, gate.Held, gate.Held, true},
+		{"25%", 0, gate.Held, gate.Held, true},
+		{"0.25", 0, gate.Held, gate.Held, true},
+		{"0.15", 0, gate.Broken, gate.CannotTell, true},
+		{"25%", 1, gate.Held, gate.CannotTell, false},
+		{"+50%", 0, gate.CannotTell, gate.CannotTell, false},
 	} {
 		rec := side("A", 1, 1).Runs[0].Record
 		failIterations(rec, 200, c.others)
@@ -40,7 +41,7 @@ func TestGateOnFailedIterations(t *testing.T) {
 		if rec.Gates[0].Outcome != c.own || rec.Gates[1].Outcome != c.latency || AcceptsErrors(gates, rec) != c.decides {
 			t.Errorf("%+v: %+v; the gates decide: %t", c, rec.Gates, AcceptsErrors(gates, rec))
 		}
-		if doubt := assess.Run(rec).Figure("p99").Doubt(); (doubt == nil) != (c.latency == Held) {
+		if doubt := assess.Run(rec).Figure("p99").Doubt(); (doubt == nil) != (c.latency == gate.Held) {
 			t.Errorf("%+v: the p99 of the stored run has the doubt %+v", c, doubt)
 		}
 	}
@@ -56,7 +57,7 @@ func TestRelativeGateOnFailedIterations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := comparison(t, base, other).Judge(gates); got[0].Outcome != Broken || got[1].Outcome != Held {
+	if got := comparison(t, base, other).Judge(gates); got[0].Outcome != gate.Broken || got[1].Outcome != gate.Held {
 		t.Errorf("twice as many failures give %+v", got)
 	}
 }
@@ -71,10 +72,10 @@ func TestGatesOnOutcomes(t *testing.T) {
 		{Operation: "GET", Name: "hit", Count: 9000 * seconds}, {Operation: "GET", Name: "miss"},
 	}
 	for text, want := range map[string]string{
-		"outcome.lock_taken > 299/s": Held, "outcome.Lock-Taken > 301/s": Broken,
-		"outcome.busy < 71%": Held, "outcome.busy < 69%": Broken, "outcome.busy.share < 0.71": Held,
-		"outcome.miss <= 0": Held, "outcome.busy < 0": Broken,
-		"outcome.none < 1/s": CannotTell, "outcome.none < 1%": CannotTell, "outcome.busy < +5%": CannotTell,
+		"outcome.lock_taken > 299/s": gate.Held, "outcome.Lock-Taken > 301/s": gate.Broken,
+		"outcome.busy < 71%": gate.Held, "outcome.busy < 69%": gate.Broken, "outcome.busy.share < 0.71": gate.Held,
+		"outcome.miss <= 0": gate.Held, "outcome.busy < 0": gate.Broken,
+		"outcome.none < 1/s": gate.CannotTell, "outcome.none < 1%": gate.CannotTell, "outcome.busy < +5%": gate.CannotTell,
 		"outcome.miss < 1": "", "outcome.busy < 5ms": "", "outcome. < 1/s": "",
 	} {
 		got := ""
@@ -96,7 +97,7 @@ func TestWaitsThatOutlastARunPassNoRate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for perSec, want := range map[float64]string{16.6: Held, 25: CannotTell} {
+	for perSec, want := range map[float64]string{16.6: gate.Held, 25: gate.CannotTell} {
 		rec := side("A", 1, 1).Runs[0].Record
 		rec.Pacing = nil
 		rec.Config.Connections = 50

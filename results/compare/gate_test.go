@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -54,21 +55,21 @@ func TestGateOutcomes(t *testing.T) {
 		c           *Comparison
 		gate, wants string
 	}{
-		{slower, "p99 < +5%", Broken},
-		{slower, "p99 < +50%", Held},
-		{slower, "p99 < +20%", CannotTell},
-		{slower, "p99 > +5%", Held},
-		{slower, "throughput > -3%", Broken},
-		{slower, "throughput > -40%", Held},
-		{slower, "p99 < 1us", Broken},
-		{slower, "p99 < 10s", Held},
-		{slower, "errors < 0.1%", Held},
-		{slower, "pause < 1s", CannotTell},
-		{slower, "pause < +5%", CannotTell},
-		{few, "p99 < +5%", CannotTell},
-		{few, "p99 < 1us", Broken},
-		{errors, "p99 < +50%", CannotTell},
-		{errors, "errors < 0.1%", Held},
+		{slower, "p99 < +5%", gate.Broken},
+		{slower, "p99 < +50%", gate.Held},
+		{slower, "p99 < +20%", gate.CannotTell},
+		{slower, "p99 > +5%", gate.Held},
+		{slower, "throughput > -3%", gate.Broken},
+		{slower, "throughput > -40%", gate.Held},
+		{slower, "p99 < 1us", gate.Broken},
+		{slower, "p99 < 10s", gate.Held},
+		{slower, "errors < 0.1%", gate.Held},
+		{slower, "pause < 1s", gate.CannotTell},
+		{slower, "pause < +5%", gate.CannotTell},
+		{few, "p99 < +5%", gate.CannotTell},
+		{few, "p99 < 1us", gate.Broken},
+		{errors, "p99 < +50%", gate.CannotTell},
+		{errors, "errors < 0.1%", gate.Held},
 	} {
 		g, err := ParseGate(test.gate)
 		if err != nil {
@@ -104,23 +105,23 @@ func TestGatesOfOneRun(t *testing.T) {
 		rec         *results.Record
 		gate, wants string
 	}{
-		{&noisy, "p99 < 1us", CannotTell},
-		{&crowded, "p99 < 0.4us", CannotTell},
-		{&crowded, "p99 < 10s", Held},
-		{&noisy, "p99 < 0.4us", Broken}, // broken even without the disturbance
-		{&noisy, "service.p99 < 0.4us", Broken},
-		{whole, "p99 < 10s", Held},
-		{whole, "p99 < 1us", Broken},
-		{whole, "migration < 1s", CannotTell},
-		{whole, "p99 < +5%", CannotTell},
-		{&partial, "p99 < 10s", CannotTell},
-		{&failed, "p99 < 10s", CannotTell},
-		{&failed, "errors < 1%", Broken},
-		{&late, "p99 < 8ms", CannotTell},
-		{&late, "p99 < 9ms", Held},
-		{&late, "p99 < 0.5ms", Broken}, // broken even without the lateness
-		{&late, "p50 < 0.5ms", Broken},
-		{&slow, "p99 < 8ms", Broken},
+		{&noisy, "p99 < 1us", gate.CannotTell},
+		{&crowded, "p99 < 0.4us", gate.CannotTell},
+		{&crowded, "p99 < 10s", gate.Held},
+		{&noisy, "p99 < 0.4us", gate.Broken}, // broken even without the disturbance
+		{&noisy, "service.p99 < 0.4us", gate.Broken},
+		{whole, "p99 < 10s", gate.Held},
+		{whole, "p99 < 1us", gate.Broken},
+		{whole, "migration < 1s", gate.CannotTell},
+		{whole, "p99 < +5%", gate.CannotTell},
+		{&partial, "p99 < 10s", gate.CannotTell},
+		{&failed, "p99 < 10s", gate.CannotTell},
+		{&failed, "errors < 1%", gate.Broken},
+		{&late, "p99 < 8ms", gate.CannotTell},
+		{&late, "p99 < 9ms", gate.Held},
+		{&late, "p99 < 0.5ms", gate.Broken}, // broken even without the lateness
+		{&late, "p50 < 0.5ms", gate.Broken},
+		{&slow, "p99 < 8ms", gate.Broken},
 	} {
 		g, err := ParseGate(test.gate)
 		if err != nil {
@@ -130,7 +131,7 @@ func TestGatesOfOneRun(t *testing.T) {
 			t.Errorf("%s: %+v, want %s", test.gate, got, test.wants)
 		}
 	}
-	if got := Worst([]GateResult{{Outcome: Held}, {Outcome: Broken}, {Outcome: CannotTell}}); got != Broken {
+	if got := Worst([]gate.Result{{Outcome: gate.Held}, {Outcome: gate.Broken}, {Outcome: gate.CannotTell}}); got != gate.Broken {
 		t.Errorf("Worst = %s, want broken", got)
 	}
 }
@@ -149,8 +150,8 @@ func TestGateWithoutUndisturbedFigures(t *testing.T) {
 		results.NoWakersAsked:        "--no-wakers",
 	} {
 		rec := &results.Record{Environment: results.Environment{NoWakers: why}}
-		if got := JudgeRun(gates, rec)[0]; got.Outcome != CannotTell || !strings.Contains(got.Why, want) {
-			t.Errorf("%s: got %q because %q; want %q, and a reason with %q", why, got.Outcome, got.Why, CannotTell, want)
+		if got := JudgeRun(gates, rec)[0]; got.Outcome != gate.CannotTell || !strings.Contains(got.Why, want) {
+			t.Errorf("%s: got %q because %q; want %q, and a reason with %q", why, got.Outcome, got.Why, gate.CannotTell, want)
 		}
 	}
 }
@@ -161,7 +162,7 @@ func TestFewRunsDecideAnAbsoluteGateIfAllAgree(t *testing.T) {
 		few.Runs[0].Record.Totals.Response.P99 = 800
 		c := comparison(t, side("a", runs, 1), few)
 		for text, want := range map[string]string{
-			"p99 < 10s": Held, "p99 < 1us": Broken, "p99 < 600us": CannotTell, "p99 < +900%": CannotTell, "throughput > 1k": Held,
+			"p99 < 10s": gate.Held, "p99 < 1us": gate.Broken, "p99 < 600us": gate.CannotTell, "p99 < +900%": gate.CannotTell, "throughput > 1k": gate.Held,
 		} {
 			g, _ := ParseGate(text)
 			if got := c.Judge([]Gate{g})[0]; got.Outcome != want {

@@ -33,19 +33,19 @@ func (g Gate) in(part string) Gate {
 
 // namingPhase returns the result of a gate on the whole of some runs, with the phase that is furthest
 // beyond its limit. judge judges a gate on the same runs. Rates and counts differ between phases by design.
-func (g Gate) namingPhase(r GateResult, runs []*results.Record, judge func(Gate) GateResult) GateResult {
+func (g Gate) namingPhase(r gate.Result, runs []*results.Record, judge func(Gate) gate.Result) gate.Result {
 	isAlikeInPhases := g.Metric.HasPhases() && (g.Relative || r.Unit == gate.Micros || r.Unit == gate.Share)
 	if !isAlikeInPhases || g.Metric.Whole() != g.Metric || r.Value == nil || len(runs) == 0 || len(runs[0].Phases) < 2 {
 		return r
 	}
-	var worst *GateResult
+	var worst *gate.Result
 	for _, phase := range runs[0].Phases {
 		if strings.TrimSpace(phase.Name) == "" { // no gate could name it
 			continue
 		}
 		scoped := g.in(phase.Name)
 		own := judge(scoped)
-		isBeyond := own.Value != nil && !g.plain().Keeps(*own.Value) && (own.Outcome == Broken || !g.Relative)
+		isBeyond := own.Value != nil && !g.plain().Keeps(*own.Value) && (own.Outcome == gate.Broken || !g.Relative)
 		if isBeyond && scoped.Metric.WhyTooFew(runs, true) == "" && (worst == nil || (*own.Value > *worst.Value) == g.Less) {
 			worst = &own
 		}
@@ -55,7 +55,7 @@ func (g Gate) namingPhase(r GateResult, runs []*results.Record, judge func(Gate)
 	}
 	phase, _ := assess.CutScope(worst.Metric)
 	text := fmt.Sprintf("the phase %q alone has %s, beyond the limit; '%s' would judge it", phase, gate.ValueText(*worst), worst.Gate)
-	if r.Outcome == Broken {
+	if r.Outcome == gate.Broken {
 		text = fmt.Sprintf("the worst phase is %q, with %s", phase, gate.ValueText(*worst))
 	}
 	r.Why = strings.TrimPrefix(r.Why+"; "+text, "; ")

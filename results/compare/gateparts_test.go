@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -50,9 +51,9 @@ func TestASlowPartFailsOnlyItsOwnGate(t *testing.T) {
 		}
 		for name, metric := range metrics {
 			gates := gatesOf(t, strings.ToUpper(name)+": "+metric+" < 5ms", name+":"+metric+"<+100%")
-			want := Held
+			want := gate.Held
 			if name == slow {
-				want = Broken
+				want = gate.Broken
 			}
 			for _, got := range append(c.Judge(gates), JudgeRun(gates[:1], runWith(withParts(slow)))...) {
 				if got.Outcome != want {
@@ -68,7 +69,7 @@ func TestAGateOnTheWholeRunNamesThePhaseBeyondItsLimit(t *testing.T) {
 		c := comparison(t, changed(side("A", 5, 1), 5, withParts("")), changed(side("B", 5, 1), 5, withParts(slow)))
 		gates := gatesOf(t, "p99 < 5ms", "p99 < +100%")
 		for _, got := range append(c.Judge(gates), JudgeRun(gates[:1], runWith(withParts(slow)))...) {
-			if got.Outcome != Held || strings.Contains(got.Why, `phase "peak"`) != named {
+			if got.Outcome != gate.Held || strings.Contains(got.Why, `phase "peak"`) != named {
 				t.Errorf("%s is slow: %q is %s: %s", slow, got.Gate, got.Outcome, got.Why)
 			}
 		}
@@ -82,7 +83,7 @@ func TestAPhaseInheritsNoBacklog(t *testing.T) {
 		r.Phases[1].Totals.ErrorKinds = map[string]int64{"unsent": 500}
 	})
 	got := JudgeRun(gatesOf(t, "calm: p99 < 5ms", "peak: p99 < 5ms", "GET: p99 < 5ms"), rec)
-	if outcomes := lists.Map(got, func(r GateResult) string { return r.Outcome }); !slices.Equal(outcomes, []string{Held, CannotTell, CannotTell}) {
+	if outcomes := lists.Map(got, func(r gate.Result) string { return r.Outcome }); !slices.Equal(outcomes, []string{gate.Held, gate.CannotTell, gate.CannotTell}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -96,7 +97,7 @@ func TestGatesOnPartsThatAreMissing(t *testing.T) {
 		"GET: hits > 1%":  "is a command",
 		"GTE: errors < 1": "no phase, command or iteration",
 	} {
-		if got := JudgeRun(gatesOf(t, text), rec)[0]; got.Outcome != CannotTell || !strings.Contains(got.Why, why) {
+		if got := JudgeRun(gatesOf(t, text), rec)[0]; got.Outcome != gate.CannotTell || !strings.Contains(got.Why, why) {
 			t.Errorf("%q is %s: %s", text, got.Outcome, got.Why)
 		}
 	}
@@ -112,7 +113,7 @@ func TestAGateOnAPhaseThatNeverBeganNamesTheEarlyEnd(t *testing.T) {
 		r.Partial = "interrupted"
 		r.Phases = r.Phases[:1]
 	})
-	if got := JudgeRun(gatesOf(t, "peak: p99 < 1s"), rec)[0]; got.Outcome != CannotTell || !strings.Contains(got.Why, `ended early, before "peak"`) {
+	if got := JudgeRun(gatesOf(t, "peak: p99 < 1s"), rec)[0]; got.Outcome != gate.CannotTell || !strings.Contains(got.Why, `ended early, before "peak"`) {
 		t.Errorf("the gate is %s: %s", got.Outcome, got.Why)
 	}
 }
@@ -141,7 +142,7 @@ func TestAGateAcceptsOnlyTheErrorsOfItsPart(t *testing.T) {
 		})
 		gates := gatesOf(t, append(texts, "p99 < 1s")...)
 		judged := JudgeRun(gates, rec)
-		if speed := judged[len(texts)]; AcceptsErrors(gates, rec) != want || (speed.Outcome == Held) != want {
+		if speed := judged[len(texts)]; AcceptsErrors(gates, rec) != want || (speed.Outcome == gate.Held) != want {
 			t.Errorf("gates on %s: errors accepted: %t, and the gate on speed is %s; want %t", parts, AcceptsErrors(gates, rec), speed.Outcome, want)
 		}
 	}
@@ -155,26 +156,26 @@ func TestAGateOfASuiteJudgesTheTestsWithItsPart(t *testing.T) {
 		return Test{Name: command, Sides: []Side{changed(side("A", 5, 1), 5, sends), changed(side("B", 5, 1), 5, sends)}}
 	}
 	tests := []Test{test("GET"), test("SET")}
-	if got := suiteOf(t, tests, "get: p99 < 1s").Gates; len(got) != 1 || got[0].Test != "GET" || got[0].Outcome != Held {
+	if got := suiteOf(t, tests, "get: p99 < 1s").Gates; len(got) != 1 || got[0].Test != "GET" || got[0].Outcome != gate.Held {
 		t.Errorf("got %+v", got)
 	}
 	for _, run := range tests[0].Sides[1].Runs {
 		run.Record.Name = "redis-benchmark-get_100"
 	}
-	if got := suiteOf(t, tests, "GET_100: p99 < 1s").Gates; len(got) != 1 || got[0].Outcome != Held {
+	if got := suiteOf(t, tests, "GET_100: p99 < 1s").Gates; len(got) != 1 || got[0].Outcome != gate.Held {
 		t.Errorf("the name of a test: got %+v", got)
 	}
 	if _, err := Suite(tests, Options{Gates: gatesOf(t, "INCR: p99 < 1s")}); err == nil {
 		t.Error("a gate that no test has was accepted")
 	}
 	interrupted := append(tests, Test{Name: "INCR", Sides: []Side{{Name: "A"}, {Name: "B"}}})
-	if got := suiteOf(t, interrupted, "INCR: p99 < 1s").Gates; len(got) != 1 || got[0].Outcome != CannotTell {
+	if got := suiteOf(t, interrupted, "INCR: p99 < 1s").Gates; len(got) != 1 || got[0].Outcome != gate.CannotTell {
 		t.Errorf("a test without runs: got %+v", got)
 	}
 }
 
 func TestAnOutageInTheLullOfAPhasePassesNoGate(t *testing.T) {
-	for slots, want := range map[int]string{16384: CannotTell, 0: Held} {
+	for slots, want := range map[int]string{16384: gate.CannotTell, 0: gate.Held} {
 		rec := runWith(withParts(""), func(r *results.Record) {
 			r.Nodes = []results.Node{{Addr: "a:1", Slots: slots}}
 			r.Events = []results.Event{{
@@ -194,7 +195,7 @@ func TestPhasesAreNotHeldAgainstALongerDuration(t *testing.T) {
 		r.Totals.WindowSeconds = 2
 		r.Pacing = &results.Pacing{OfferedPerSec: 2000, Offered: 4000, Sent: 4000}
 	})
-	if got := JudgeRun(gatesOf(t, "calm: p99 < 5ms"), rec)[0]; got.Outcome != Held {
+	if got := JudgeRun(gatesOf(t, "calm: p99 < 5ms"), rec)[0]; got.Outcome != gate.Held {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/base/dist"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
@@ -118,7 +119,7 @@ func stretched(estimate float64, estimates []float64, groups int) shift {
 	at := int((1 - Confidence) / 2 * float64(len(estimates)))
 	below := factor * max(0, estimate-estimates[at])
 	above := factor * max(0, estimates[len(estimates)-1-at]-estimate)
-	s.interval = Interval{Low: estimate - below, High: estimate + above}
+	s.interval = gate.Interval{Low: estimate - below, High: estimate + above}
 	s.half = (below + above) / 2
 	towardsZero := below
 	if estimate < 0 {
@@ -173,7 +174,7 @@ func (s *Summary) pooled(m *assess.Metric, f *Figure, seed uint64) {
 		return
 	}
 	where := together(func([]int) float64 { return 1 }, p, len(runs), seed)
-	f.Center, f.Interval = exp(where.estimate), &Interval{Low: exp(where.interval.Low), High: exp(where.interval.High)}
+	f.Center, f.Interval = exp(where.estimate), &gate.Interval{Low: exp(where.interval.Low), High: exp(where.interval.High)}
 }
 
 // turnWarnings returns warnings about systems that used CPU time in the turns

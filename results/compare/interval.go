@@ -32,14 +32,11 @@ const (
 	minTail = 25
 )
 
-// Interval is a range of ratios or of a metric's own unit.
-type Interval = gate.Interval
-
 // shift is a bootstrap's estimate of a location, or of the difference between
 // two locations. The values are natural logarithms.
 type shift struct {
 	estimate float64
-	interval Interval
+	interval gate.Interval
 	p        float64 // two-sided p value
 	half     float64 // half width of the interval
 	freedom  float64 // degrees of freedom
@@ -122,7 +119,7 @@ func expanded(estimate float64, estimates []float64, n, freedom float64) shift {
 	q := dist.NormalCDF(factor * t.Quantile((1-Confidence)/2))
 	at := int(q * float64(len(estimates)))
 	s := shift{estimate: estimate, freedom: freedom}
-	s.interval = Interval{Low: estimates[at], High: estimates[len(estimates)-1-at]}
+	s.interval = gate.Interval{Low: estimates[at], High: estimates[len(estimates)-1-at]}
 	s.half = (s.interval.High - s.interval.Low) / 2
 	s.p = min(1, 2*t.CDF(tailZ(estimate, estimates)/factor))
 	return s

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -46,7 +47,7 @@ func (a application) side(t *testing.T, name string) Side {
 	return s
 }
 
-func judged(t *testing.T, c *Comparison, text string) GateResult {
+func judged(t *testing.T, c *Comparison, text string) gate.Result {
 	t.Helper()
 	g, err := ParseGate(text)
 	if err != nil {
@@ -60,7 +61,7 @@ func TestALongerIterationCannotPassByItsCheapRequests(t *testing.T) {
 	for text, instead := range map[string]string{
 		"cpu < +25%": "iteration.cpu", "throughput > -10%": "iteration.rate", "achieved-rate > -10%": "iteration.rate",
 	} {
-		if r := judged(t, c, text); r.Outcome != CannotTell || !strings.Contains(r.Why, "4 against 2 requests") || !strings.HasSuffix(r.Why, instead) {
+		if r := judged(t, c, text); r.Outcome != gate.CannotTell || !strings.Contains(r.Why, "4 against 2 requests") || !strings.HasSuffix(r.Why, instead) {
 			t.Errorf("%s: %s: %s", text, r.Outcome, r.Why)
 		}
 	}
@@ -69,10 +70,10 @@ func TestALongerIterationCannotPassByItsCheapRequests(t *testing.T) {
 			t.Errorf("the table has %s for %s, want %s", got, metric, want)
 		}
 	}
-	if r := judged(t, c, "iteration.cpu < +25%"); r.Outcome != Broken || math.Abs(*r.Value-0.5) > 0.001 {
+	if r := judged(t, c, "iteration.cpu < +25%"); r.Outcome != gate.Broken || math.Abs(*r.Value-0.5) > 0.001 {
 		t.Errorf("a page that costs 50 %% more: %s, %g", r.Outcome, *r.Value)
 	}
-	if r := judged(t, c, "iteration.rate > -10%"); r.Outcome != Held {
+	if r := judged(t, c, "iteration.rate > -10%"); r.Outcome != gate.Held {
 		t.Errorf("an equal rate of iterations: %s: %s", r.Outcome, r.Why)
 	}
 	if !c.Notices.Has(iterationsDiffer) || c.Primary != "iteration.p99" {
@@ -85,11 +86,11 @@ func TestWhichIterationsAreEquallyLong(t *testing.T) {
 		base, other application
 		want        string
 	}{
-		"other replies":        {application{cached, 2, 2.1, 100}, application{cached, 2, 2.9, 100}, Held},
-		"failed iterations":    {application{shortPage, 2, 2, 100}, application{shortPage, 2, 1.9, 100}, Held},
-		"a conditional step":   {application{shortPage, 2, 2, 100}, application{cached, 2, 2.9, 100}, CannotTell},
-		"one that never runs":  {application{shortPage, 2, 2, 100}, application{cached, 2, 2, 100}, Held},
-		"a plain line besides": {application{shortPage, 2, 2, 100}, application{shortPage + "," + getStep, 3, 3, 100}, CannotTell},
+		"other replies":        {application{cached, 2, 2.1, 100}, application{cached, 2, 2.9, 100}, gate.Held},
+		"failed iterations":    {application{shortPage, 2, 2, 100}, application{shortPage, 2, 1.9, 100}, gate.Held},
+		"a conditional step":   {application{shortPage, 2, 2, 100}, application{cached, 2, 2.9, 100}, gate.CannotTell},
+		"one that never runs":  {application{shortPage, 2, 2, 100}, application{cached, 2, 2, 100}, gate.Held},
+		"a plain line besides": {application{shortPage, 2, 2, 100}, application{shortPage + "," + getStep, 3, 3, 100}, gate.CannotTell},
 	} {
 		c := comparison(t, test.base.side(t, "main"), test.other.side(t, "pr"))
 		if r := judged(t, c, "cpu < +25%"); r.Outcome != test.want {
@@ -129,14 +130,14 @@ func TestACheapIterationCannotHideADearOne(t *testing.T) {
 	}
 	both := named("page", 1) + "," + named("poll", 9)
 	for name, test := range map[string]struct{ base, other, want string }{
-		"a new iteration":      {named("page", 1), both, CannotTell},
-		"other weights":        {named("page", 9) + "," + named("poll", 1), both, CannotTell},
-		"another order":        {named("poll", 18) + "," + named("page", 2), both, Held},
-		"the only one renamed": {named("page", 1), named("view", 3), Held},
+		"a new iteration":      {named("page", 1), both, gate.CannotTell},
+		"other weights":        {named("page", 9) + "," + named("poll", 1), both, gate.CannotTell},
+		"another order":        {named("poll", 18) + "," + named("page", 2), both, gate.Held},
+		"the only one renamed": {named("page", 1), named("view", 3), gate.Held},
 	} {
 		c := comparison(t, application{test.base, 1, 1, 100}.side(t, "main"), application{test.other, 1, 1, 60}.side(t, "pr"))
 		for _, text := range []string{"iteration.cpu < +25%", "iteration.rate > -10%"} {
-			if r := judged(t, c, text); r.Outcome != test.want || c.Notices.Has(iterationsDiffer) != (test.want == CannotTell) {
+			if r := judged(t, c, text); r.Outcome != test.want || c.Notices.Has(iterationsDiffer) != (test.want == gate.CannotTell) {
 				t.Errorf("%s: %s: %s: %s; the notices are %v", name, text, r.Outcome, r.Why, c.Notices.Codes())
 			}
 		}
@@ -148,12 +149,12 @@ func TestIdleServersCannotDiluteARiseOfTheCost(t *testing.T) {
 		base, other float64
 		want        string
 	}{
-		{40, 48, CannotTell}, // 20 µs may have become 28
-		{15, 16, CannotTell},
-		{40, 43, Held},
-		{15, 12, Held},
-		{400, 480, Held},
-		{40, 60, Broken},
+		{40, 48, gate.CannotTell}, // 20 µs may have become 28
+		{15, 16, gate.CannotTell},
+		{40, 43, gate.Held},
+		{15, 12, gate.Held},
+		{400, 480, gate.Held},
+		{40, 60, gate.Broken},
 	} {
 		c := comparison(t, application{shortPage, 2, 2, test.base}.side(t, "main"), application{shortPage, 2, 2, test.other}.side(t, "pr"))
 		if r := judged(t, c, "iteration.cpu < +25%"); r.Outcome != test.want {

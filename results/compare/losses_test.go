@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -15,17 +16,17 @@ func TestGatesOnLosses(t *testing.T) {
 		runs            int
 		gate, want, why string
 	}{
-		{counters, 1, "lost-writes < 248", Broken, ""},
-		{counters, 1, "lost-writes < 258", CannotTell, "up to 10 more"},
-		{counters, 1, "lost-writes <= 258", Held, ""},
-		{counters, 1, "lost-keys < 20", Broken, ""},
-		{counters, 1, "lost-keys < 22", CannotTell, "up to 2 more"},
-		{counters, 1, "lost-keys <= 22", Held, ""},
-		{unsure, 3, "lost-writes < 30", CannotTell, ""},
-		{unsure, 3, "lost-writes <= 30", Held, "at most 30"},
-		{results.Integrity{Keys: 5, Unchecked: 1}, 1, "lost-keys < 9", CannotTell, "could not be checked"},
-		{results.Integrity{Keys: 5, LeftOut: 7}, 2, "lost-writes <= 0", Held, "14 keys not checked"},
-		{results.Integrity{LeftOut: 7}, 1, "lost-writes <= 0", CannotTell, "may have expired"},
+		{counters, 1, "lost-writes < 248", gate.Broken, ""},
+		{counters, 1, "lost-writes < 258", gate.CannotTell, "up to 10 more"},
+		{counters, 1, "lost-writes <= 258", gate.Held, ""},
+		{counters, 1, "lost-keys < 20", gate.Broken, ""},
+		{counters, 1, "lost-keys < 22", gate.CannotTell, "up to 2 more"},
+		{counters, 1, "lost-keys <= 22", gate.Held, ""},
+		{unsure, 3, "lost-writes < 30", gate.CannotTell, ""},
+		{unsure, 3, "lost-writes <= 30", gate.Held, "at most 30"},
+		{results.Integrity{Keys: 5, Unchecked: 1}, 1, "lost-keys < 9", gate.CannotTell, "could not be checked"},
+		{results.Integrity{Keys: 5, LeftOut: 7}, 2, "lost-writes <= 0", gate.Held, "14 keys not checked"},
+		{results.Integrity{LeftOut: 7}, 1, "lost-writes <= 0", gate.CannotTell, "may have expired"},
 	} {
 		gates, err := ParseGates([]string{test.gate})
 		if err != nil {

@@ -3,6 +3,7 @@ package compare
 import (
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -16,7 +17,7 @@ func TestNoGateHoldsForALowerBound(t *testing.T) {
 		side.runs = append(side.runs, Run{Record: rec})
 	}
 	for text, want := range map[string]string{
-		"p99 < 2s": CannotTell, "service.p99 < 2s": CannotTell, "p99 < 500ms": Broken, "p50 < 1ms": Held,
+		"p99 < 2s": gate.CannotTell, "service.p99 < 2s": gate.CannotTell, "p99 < 500ms": gate.Broken, "p50 < 1ms": gate.Held,
 	} {
 		gate, err := ParseGate(text)
 		if err != nil {
@@ -29,12 +30,12 @@ func TestNoGateHoldsForALowerBound(t *testing.T) {
 			t.Errorf("%s, several runs: got %q, want %q: %s", text, got.Outcome, want, got.Why)
 		}
 	}
-	gate, err := ParseGate("p99 < +5%")
+	limit, err := ParseGate("p99 < +5%")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := &Comparison{Sides: []Summary{*side, *side}, Against: []Pair{{}}}
-	if got := c.Judge([]Gate{gate})[0]; got.Outcome != CannotTell {
+	if got := c.Judge([]Gate{limit})[0]; got.Outcome != gate.CannotTell {
 		t.Errorf("two equal lower bounds: got %q: %s", got.Outcome, got.Why)
 	}
 }

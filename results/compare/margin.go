@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results/assess"
 )
 
@@ -36,6 +37,6 @@ func marginOf(base, other *Summary, m *assess.Metric) margin {
 }
 
 // possible returns the ratios that the interval and the margin allow together.
-func (change *Change) possible() Interval {
-	return Interval{Low: change.Interval.Low * change.margin.low, High: change.Interval.High * change.margin.high}
+func (change *Change) possible() gate.Interval {
+	return gate.Interval{Low: change.Interval.Low * change.margin.low, High: change.Interval.High * change.margin.high}
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"slotbench/internal/base/dist"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/combine"
@@ -51,13 +52,13 @@ func Pool(m *assess.Metric, runs []*results.Record) (*Pooled, error) {
 
 // Interval returns the interval of the value. It returns nil for fewer than
 // MinRuns runs, or if the value is 0 without one of them.
-func (p *Pooled) Interval() *Interval { return jackknife(p.Value, p.without, 1) }
+func (p *Pooled) Interval() *gate.Interval { return jackknife(p.Value, p.without, 1) }
 
 // Over returns the interval of p's value divided by that of base, which has the
 // same rounds. What slows both in a round cancels out. If the caller chooses among
 // several comparisons, the interval is wide enough for all of them to hold together
 // (Bonferroni). Over returns nil where Interval does.
-func (p *Pooled) Over(base *Pooled, comparisons int) *Interval {
+func (p *Pooled) Over(base *Pooled, comparisons int) *gate.Interval {
 	if len(p.without) != len(base.without) {
 		return nil
 	}
@@ -68,7 +69,7 @@ func (p *Pooled) Over(base *Pooled, comparisons int) *Interval {
 	return jackknife(p.Value/base.Value, ratios, comparisons)
 }
 
-func jackknife(value float64, logsWithout []float64, comparisons int) *Interval {
+func jackknife(value float64, logsWithout []float64, comparisons int) *gate.Interval {
 	if len(logsWithout) < MinRuns {
 		return nil
 	}
@@ -79,5 +80,5 @@ func jackknife(value float64, logsWithout []float64, comparisons int) *Interval 
 	if high := value * factor; !(value > 0) || math.IsNaN(high) || math.IsInf(high, 0) {
 		return nil
 	}
-	return &Interval{Low: value / factor, High: value * factor}
+	return &gate.Interval{Low: value / factor, High: value * factor}
 }

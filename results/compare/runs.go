@@ -40,7 +40,7 @@ func RunWarnings(sides []Side) []string { return RunNotices(sides).Texts() }
 // unequal memory, failed requests, causes of slow requests, warnings, the other verdicts with a reason,
 // stalls in dropped runs, and changes of the target between the runs of a side. Each
 // appears once, and its text names its sides.
-func RunNotices(sides []Side) (notices results.Notices) {
+func RunNotices(sides []Side) (notices notice.List) {
 	notices = maxmemory.Unequal(memoryLimits(sides))
 	for _, shared := range sharedNotices(sides) {
 		n := shared.Notice

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -26,19 +27,19 @@ func TestSlowestRequestOfAShortMoveOnlyPassesAGate(t *testing.T) {
 		moves      []results.Window
 		gate, want string
 	}{
-		{[]results.Window{short}, "during.p99 < 50ms", Held},
-		{[]results.Window{short}, "during.p99 < 30ms", CannotTell},
-		{[]results.Window{short}, "during.p99 > 30ms", CannotTell},
-		{[]results.Window{unanswered}, "during.p99 < 50ms", CannotTell},
-		{[]results.Window{{}}, "during.p99 < 50ms", CannotTell},
-		{[]results.Window{long, short}, "during.p99 < 50ms", Held},
-		{[]results.Window{long, short}, "during.p99 < 30ms", CannotTell},
-		{[]results.Window{long, short}, "during.p99 < 1ms", Broken},
+		{[]results.Window{short}, "during.p99 < 50ms", gate.Held},
+		{[]results.Window{short}, "during.p99 < 30ms", gate.CannotTell},
+		{[]results.Window{short}, "during.p99 > 30ms", gate.CannotTell},
+		{[]results.Window{unanswered}, "during.p99 < 50ms", gate.CannotTell},
+		{[]results.Window{{}}, "during.p99 < 50ms", gate.CannotTell},
+		{[]results.Window{long, short}, "during.p99 < 50ms", gate.Held},
+		{[]results.Window{long, short}, "during.p99 < 30ms", gate.CannotTell},
+		{[]results.Window{long, short}, "during.p99 < 1ms", gate.Broken},
 	} {
 		runs := changed(side("a", 6, 1), 6, withMoves(c.moves...))
 		gates := gatesOf(t, c.gate)
 		for _, got := range append(JudgeRun(gates, runs.Runs[0].Record), comparison(t, runs).Judge(gates)...) {
-			if got.Outcome != c.want || (c.want == CannotTell && !strings.Contains(got.Why, "for=")) {
+			if got.Outcome != c.want || (c.want == gate.CannotTell && !strings.Contains(got.Why, "for=")) {
 				t.Errorf("%s with %d moves: %s (%s), want %s", c.gate, len(c.moves), got.Outcome, got.Why, c.want)
 			}
 		}

@@ -33,7 +33,7 @@ func Suite(tests []Test, o Options) (*Comparison, error) {
 		return nil, err
 	}
 	var each []*Comparison
-	gates := []GateResult{}
+	gates := []gate.Result{}
 	for _, t := range tests {
 		c, err := compareTest(t, o)
 		if err != nil {
@@ -96,11 +96,11 @@ func (t Test) isNew() bool {
 
 // judgeTest is Judge for a test that a side may lack. A gate cannot tell without the runs
 // that it needs, but a new test has only the absolute gates.
-func (c *Comparison) judgeTest(t Test, gates []Gate) []GateResult {
+func (c *Comparison) judgeTest(t Test, gates []Gate) []gate.Result {
 	if t.isNew() {
 		gates = lists.Where(gates, func(g Gate) bool { return !g.Relative })
 	}
-	all := []GateResult{}
+	all := []gate.Result{}
 	for _, g := range gates {
 		for i, side := range t.Sides {
 			if i == 0 && len(t.Sides) > 1 {
@@ -116,7 +116,7 @@ func (c *Comparison) judgeTest(t Test, gates []Gate) []GateResult {
 }
 
 // judgeInTest applies a gate to a side. The side and the base are nil if they have no whole run.
-func (c *Comparison) judgeInTest(g Gate, side, base *Summary) GateResult {
+func (c *Comparison) judgeInTest(g Gate, side, base *Summary) gate.Result {
 	switch {
 	case side == nil:
 		return g.plain().Judge(gate.Missing(whyNoRun))
@@ -169,7 +169,7 @@ func worseFirst(a, b *Comparison) int { return slices.Compare(b.badness(), a.bad
 // badness returns the keys by which WorstFirst sorts.
 func (c *Comparison) badness() []float64 {
 	var broken, shown, factor float64
-	if Worst(c.Gates) == Broken {
+	if Worst(c.Gates) == gate.Broken {
 		broken = 1
 	}
 	hasBase := len(c.Unmeasured) == 0 || c.Unmeasured[0].Index > 0

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 )
 
@@ -111,7 +112,7 @@ func TestGatesOfASuite(t *testing.T) {
 		tests := noisyTests(rand.New(rand.NewPCG(1, 3)), 2, MinRuns, 0.01)
 		test.plant(tests[1].Sides)
 		c := suiteOf(t, tests, "throughput > -25%", "throughput > 500")
-		if got := strings.Join(lists.Map(c.Gates, func(g GateResult) string { return g.Outcome }), ", "); got != "held, held, "+test.want {
+		if got := strings.Join(lists.Map(c.Gates, func(g gate.Result) string { return g.Outcome }), ", "); got != "held, held, "+test.want {
 			t.Errorf("%s: got %s, want the second test to have %s", test.name, got, test.want)
 		}
 		if g := c.Gates[2]; g.Test != "t1" || g.Side != "B" || strings.Contains(g.Why, "--runs") != (test.name == "one run") {

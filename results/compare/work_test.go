@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
 )
@@ -121,14 +122,14 @@ func TestASideWithoutTheDataCannotWin(t *testing.T) {
 		baseFinds, otherFinds, slower float64
 		outcome, relativeGate, fill   string
 	}{
-		"an empty candidate that is faster": {baseFinds: 1, otherFinds: 0.01, slower: 0.5, outcome: NoClaim, relativeGate: CannotTell, fill: "B"},
-		"an empty candidate that is slower": {baseFinds: 1, otherFinds: 0.01, slower: 2, outcome: Worse, relativeGate: Broken, fill: "B"},
-		"an empty baseline that is faster":  {baseFinds: 0.01, otherFinds: 1, slower: 2, outcome: NoClaim, relativeGate: CannotTell, fill: "A"},
-		"an empty baseline that is slower":  {baseFinds: 0.01, otherFinds: 1, slower: 0.5, outcome: Better, relativeGate: Held, fill: "A"},
+		"an empty candidate that is faster": {baseFinds: 1, otherFinds: 0.01, slower: 0.5, outcome: NoClaim, relativeGate: gate.CannotTell, fill: "B"},
+		"an empty candidate that is slower": {baseFinds: 1, otherFinds: 0.01, slower: 2, outcome: Worse, relativeGate: gate.Broken, fill: "B"},
+		"an empty baseline that is faster":  {baseFinds: 0.01, otherFinds: 1, slower: 2, outcome: NoClaim, relativeGate: gate.CannotTell, fill: "A"},
+		"an empty baseline that is slower":  {baseFinds: 0.01, otherFinds: 1, slower: 0.5, outcome: Better, relativeGate: gate.Held, fill: "A"},
 	} {
 		got := comparison(t, changed(side("A", 6, 1), 6, finding(c.baseFinds)), changed(side("B", 6, c.slower), 6, finding(c.otherFinds)))
 		gates := got.Judge(gatesOf(t, "p99 < +20%", "p99 < 1s"))
-		if outcome := got.Against[0].Primary().Outcome; outcome != c.outcome || gates[0].Outcome != c.relativeGate || gates[1].Outcome != Held {
+		if outcome := got.Against[0].Primary().Outcome; outcome != c.outcome || gates[0].Outcome != c.relativeGate || gates[1].Outcome != gate.Held {
 			t.Errorf("%s: %s, with the gates %+v", name, outcome, gates)
 		}
 		if warnings := got.Notices.Of(dataDiffers); len(warnings) != 1 || warnings[0].Subject != c.fill || !strings.Contains(warnings[0].Text, "fill") {
@@ -143,10 +144,10 @@ func TestMissingDataWidenTheChange(t *testing.T) {
 		slower               float64
 		gate, outcome, gated string
 	}{
-		{0.64, "p99 < -10%", NoClaim, CannotTell},
-		{0.64, "p99 < +50%", NoClaim, Held},
-		{1, "p99 < +20%", NoneShown, CannotTell},
-		{0.2, "p99 < -50%", Better, Held},
+		{0.64, "p99 < -10%", NoClaim, gate.CannotTell},
+		{0.64, "p99 < +50%", NoClaim, gate.Held},
+		{1, "p99 < +20%", NoneShown, gate.CannotTell},
+		{0.2, "p99 < -50%", Better, gate.Held},
 	} {
 		got := comparison(t, exact("A", 1, finding(1)), exact("B", c.slower, finding(0.6)))
 		outcome := got.Against[0].Primary().Outcome
@@ -165,21 +166,21 @@ func TestRunsThatUseUpTheDataGiveOnlyBounds(t *testing.T) {
 		if kind := c.Sides[0].Figure("throughput").Kind; kind != assess.AtMost || !c.Notices.Has(dataDiffers) {
 			t.Errorf("%d runs: the throughput is %s, with the warnings %q", runs, kind, c.Notices.Texts())
 		}
-		if slices.ContainsFunc(gates, func(g GateResult) bool { return g.Outcome != CannotTell }) {
+		if slices.ContainsFunc(gates, func(g gate.Result) bool { return g.Outcome != gate.CannotTell }) {
 			t.Errorf("%d runs: got %+v", runs, gates)
 		}
 	}
 	filling := comparison(t, changed(changed(side("A", 5, 1), 5, finding(1)), 1, finding(0)))
-	if got := filling.Judge(gatesOf(t, "throughput > 100"))[0]; got.Outcome != Held || filling.Notices.Has(dataDiffers) {
+	if got := filling.Judge(gatesOf(t, "throughput > 100"))[0]; got.Outcome != gate.Held || filling.Notices.Has(dataDiffers) {
 		t.Errorf("runs that find more: %+v, with the warnings %q", got, filling.Notices.Texts())
 	}
 }
 
 func TestAFallToZero(t *testing.T) {
 	c := comparison(t, changed(side("A", 5, 1), 5, finding(0.9)), changed(side("B", 5, 1), 5, finding(0)))
-	change, gate := c.Against[0].Change("hits"), c.Judge(gatesOf(t, "hits > -5%"))[0]
-	if change.Outcome != Worse || change.Ratio != 0 || gate.Outcome != Broken || *gate.Value != -1 {
-		t.Errorf("got %+v and %+v", change, gate)
+	change, judged := c.Against[0].Change("hits"), c.Judge(gatesOf(t, "hits > -5%"))[0]
+	if change.Outcome != Worse || change.Ratio != 0 || judged.Outcome != gate.Broken || *judged.Value != -1 {
+		t.Errorf("got %+v and %+v", change, judged)
 	}
 	if _, err := json.Marshal(c); err != nil {
 		t.Error(err)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
 	"slotbench/results"
 )
@@ -188,7 +189,7 @@ type OperatingCosts struct {
 	// NodeTimeoutSeconds is the cluster-node-timeout of all systems; 0: not known.
 	NodeTimeoutSeconds float64 `json:"node_timeout_seconds,omitempty"`
 	// Notices holds what the runs of the tasks have noticed.
-	Notices results.Notices `json:"notices"`
+	Notices notice.List `json:"notices"`
 
 	Started time.Time `json:"started,omitzero"`
 	Tool    string    `json:"tool,omitempty"` // slotbench's version

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/assess"
@@ -62,18 +63,18 @@ func TestGatesOnAbortsInAMigration(t *testing.T) {
 		change func(*results.Record)
 		want   string
 	}{
-		"the whole run": {"outcome.aborted < 10%", func(*results.Record) {}, compare.Held},
-		"too many":      {"during.outcome.aborted < 29%", func(*results.Record) {}, compare.Broken},
-		"few enough":    {"during.outcome.aborted.share < 31%", func(*results.Record) {}, compare.Held},
-		"not recorded":  {"during.outcome.aborted < 31%", observed, compare.CannotTell},
+		"the whole run": {"outcome.aborted < 10%", func(*results.Record) {}, gate.Held},
+		"too many":      {"during.outcome.aborted < 29%", func(*results.Record) {}, gate.Broken},
+		"few enough":    {"during.outcome.aborted.share < 31%", func(*results.Record) {}, gate.Held},
+		"not recorded":  {"during.outcome.aborted < 31%", observed, gate.CannotTell},
 		"no transaction": {"during.outcome.aborted < 31%", func(rec *results.Record) {
 			rec.Events[0].During.Outcomes = transactionOutcomes(0, 0)
-		}, compare.CannotTell},
+		}, gate.CannotTell},
 		"moved by a program": {"during.outcome.aborted < 31%", func(rec *results.Record) {
 			observed(rec)
 			rec.Events[0].CausedBy = 2
 			rec.Events = append(rec.Events, results.Event{Kind: "exec", During: &results.Window{Outcomes: transactionOutcomes(1, 1)}})
-		}, compare.Broken},
+		}, gate.Broken},
 	} {
 		rec := reshardedCheckouts()
 		test.change(rec)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -34,8 +36,8 @@ func judged(t *testing.T, rec *results.Record, texts ...string) *results.Record 
 func TestBoundsDoNotLookExact(t *testing.T) {
 	for format, wants := range map[string][]string{
 		"csv-summary": {",3.8418,", "downtime_s:at_least", "tail_is_lower_bound outage_unfinished writes_unchecked"},
-		FormatJSON:    {"tail_is_lower_bound", "outage_unfinished", "writes_unchecked"},
-		FormatTable:   {"downtime – ≥3.84 s†", "lost writes 0 of 1,401 moved keys unknown"},
+		output.JSON:   {"tail_is_lower_bound", "outage_unfinished", "writes_unchecked"},
+		output.Table:  {"downtime – ≥3.84 s†", "lost writes 0 of 1,401 moved keys unknown"},
 	} {
 		var out strings.Builder
 		err := WriteRuns(&out, format, []*results.Record{full(), neverBack()}, []string{"a", "b"}, Options{Width: 200})
@@ -68,11 +70,11 @@ func TestSlowLastRequests(t *testing.T) {
 		outcome  string
 		warns    bool
 	}{
-		{200, 6, compare.CannotTell, true},
-		{200, 0.39, compare.CannotTell, true},
-		{200, 0.37, compare.CannotTell, false},
-		{200, 0.21, compare.Held, false},
-		{0, 6, compare.Held, false}, // a load that ends by its duration
+		{200, 6, gate.CannotTell, true},
+		{200, 0.39, gate.CannotTell, true},
+		{200, 0.37, gate.CannotTell, false},
+		{200, 0.21, gate.Held, false},
+		{0, 6, gate.Held, false}, // a load that ends by its duration
 	} {
 		rec := &results.Record{Totals: results.Totals{Requests: 200, Succeeded: 200, Late: 10, WindowSeconds: 0.19, OpsPerSec: 1000, Seconds: c.seconds}}
 		rec.Config.Requests = c.requests

@@ -14,6 +14,7 @@ import (
 
 	"slotbench/internal/testkit"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -70,10 +71,10 @@ func TestComparisonGolden(t *testing.T) {
 			suffix, format string
 			options        Options
 		}{
-			{".txt", FormatTable, Options{Path: "runs/20260102-150405-vs"}},
-			{".80.txt", FormatTable, Options{Width: 80}},
-			{".md", FormatMarkdown, Options{}},
-			{".csv", FormatCSV, Options{}},
+			{".txt", output.Table, Options{Path: "runs/20260102-150405-vs"}},
+			{".80.txt", output.Table, Options{Width: 80}},
+			{".md", output.Markdown, Options{}},
+			{".csv", output.CSV, Options{}},
 		} {
 			if form.suffix != ".txt" && name != "slower" {
 				continue
@@ -83,7 +84,7 @@ func TestComparisonGolden(t *testing.T) {
 				t.Fatal(err)
 			}
 			path := filepath.Join("testdata", "compare-"+name+form.suffix)
-			if form.format == FormatCSV {
+			if form.format == output.CSV {
 				testkit.ReadGolden(t, path, out.Bytes())
 				if rows, err := csv.NewReader(&out).ReadAll(); err != nil || len(rows) != 1+len(c.Sides) {
 					t.Errorf("got %d CSV rows, error %v; want a header and one for each side", len(rows), err)
@@ -98,7 +99,7 @@ func TestComparisonGolden(t *testing.T) {
 func TestComparisonJSONAndBenchstat(t *testing.T) {
 	c := comparisons()["slower"]
 	var out bytes.Buffer
-	if err := Comparison(&out, FormatJSON, c, Options{}); err != nil {
+	if err := Comparison(&out, output.JSON, c, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	var back compare.Comparison
@@ -130,20 +131,20 @@ func TestComparisonJSONAndBenchstat(t *testing.T) {
 func TestGateText(t *testing.T) {
 	value := func(x float64) *float64 { return &x }
 	for _, test := range []struct {
-		gate compare.GateResult
+		gate gate.Result
 		want string
 	}{
-		{compare.GateResult{Gate: "throughput > -3%", Metric: "throughput", Relative: true, Side: "after", Outcome: compare.Held,
-			Value: value(0.011), Interval: &compare.Interval{Low: -0.01, High: 0.02}, Limit: -0.03},
+		{gate.Result{Gate: "throughput > -3%", Metric: "throughput", Relative: true, Side: "after", Outcome: gate.Held,
+			Value: value(0.011), Interval: &gate.Interval{Low: -0.01, High: 0.02}, Limit: -0.03},
 			`gate "throughput > -3%" on after: passed: throughput +1.1 % (limit −3 %)`},
-		{compare.GateResult{Gate: "p99 < 2ms", Metric: "p99", Unit: gate.Micros, Outcome: compare.Broken, Value: value(2104), Limit: 2000},
+		{gate.Result{Gate: "p99 < 2ms", Metric: "p99", Unit: gate.Micros, Outcome: gate.Broken, Value: value(2104), Limit: 2000},
 			`gate "p99 < 2ms": failed: p99 2.10 ms (limit 2 ms)`},
-		{compare.GateResult{Gate: "p99 < +2.5%", Metric: "p99", Relative: true, Outcome: compare.CannotTell,
-			Value: value(0.03), Interval: &compare.Interval{Low: -0.01, High: 0.05}, Limit: 0.025, Why: "so"},
+		{gate.Result{Gate: "p99 < +2.5%", Metric: "p99", Relative: true, Outcome: gate.CannotTell,
+			Value: value(0.03), Interval: &gate.Interval{Low: -0.01, High: 0.05}, Limit: 0.025, Why: "so"},
 			`gate "p99 < +2.5%": cannot tell: p99 +3.0 % (−1.0 % … +5.0 %; limit +2.5 %): so`},
-		{compare.GateResult{Gate: "throughput > 20k", Metric: "throughput", Unit: gate.PerSecond, Outcome: compare.Held, Value: value(20100), Limit: 20000},
+		{gate.Result{Gate: "throughput > 20k", Metric: "throughput", Unit: gate.PerSecond, Outcome: gate.Held, Value: value(20100), Limit: 20000},
 			`gate "throughput > 20k": passed: throughput 20,100/s (limit 20,000/s)`},
-		{compare.GateResult{Gate: "pause < 1s", Metric: "pause", Unit: gate.Millis, Outcome: compare.CannotTell, Limit: 1000, Why: "it was not measured"},
+		{gate.Result{Gate: "pause < 1s", Metric: "pause", Unit: gate.Millis, Outcome: gate.CannotTell, Limit: 1000, Why: "it was not measured"},
 			`gate "pause < 1s": cannot tell: it was not measured`},
 	} {
 		if got := gate.Text(test.gate); got != test.want {

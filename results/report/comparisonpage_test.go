@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/internal/text/plot"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
@@ -61,8 +62,8 @@ func TestAComparisonsPageGivesTheAnswerFirst(t *testing.T) {
 
 func TestSideBars(t *testing.T) {
 	c := &compare.Comparison{Primary: "p99", Sides: []compare.Summary{
-		{Name: "a", Figures: []compare.Figure{{Metric: "p99", Unit: gate.Micros, Center: 500, Interval: &compare.Interval{Low: 400, High: 600}}}},
-		{Name: "b", Figures: []compare.Figure{{Metric: "p99", Unit: gate.Micros, Center: 1000, Interval: &compare.Interval{Low: 900, High: 9000}}}},
+		{Name: "a", Figures: []compare.Figure{{Metric: "p99", Unit: gate.Micros, Center: 500, Interval: &gate.Interval{Low: 400, High: 600}}}},
+		{Name: "b", Figures: []compare.Figure{{Metric: "p99", Unit: gate.Micros, Center: 1000, Interval: &gate.Interval{Low: 900, High: 9000}}}},
 		{Name: "c"},
 	}, Against: []compare.Pair{
 		{Changes: []compare.Change{{Metric: "p99", Primary: true, Ratio: 2, Outcome: compare.Worse}}},
@@ -86,7 +87,7 @@ func TestSideBars(t *testing.T) {
 // TestOverviewLinks checks that the overview links to the warnings.
 func TestOverviewLinks(t *testing.T) {
 	var out bytes.Buffer
-	if err := Comparison(&out, FormatHTML, comparisons()["errors"], Options{}); err != nil {
+	if err := Comparison(&out, output.HTML, comparisons()["errors"], Options{}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{` first.</a>`, `class="whisker"`, "What was compared"} {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -44,7 +45,7 @@ func TestRepairScriptIsNotWrapped(t *testing.T) {
 	for name, write := range map[string]func(*strings.Builder) error{
 		"summary":  func(w *strings.Builder) error { return Summary(w, rec, Options{Width: 80}) },
 		"table":    func(w *strings.Builder) error { return Table(w, rec, Options{Width: 80}) },
-		"markdown": func(w *strings.Builder) error { return Write(w, FormatMarkdown, rec, Options{}) },
+		"markdown": func(w *strings.Builder) error { return Write(w, output.Markdown, rec, Options{}) },
 	} {
 		var out strings.Builder
 		if err := write(&out); err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
@@ -21,7 +22,7 @@ func TestDeliveries(t *testing.T) {
 		},
 		{Name: "XREADGROUP g", Command: "XREADGROUP", Receivers: 3, Published: 40, Expected: 40, Delivered: 0, Group: &results.GroupDelivery{Group: "g", LagMax: 40}},
 	}
-	for _, format := range []string{FormatTable, FormatMarkdown} {
+	for _, format := range []string{output.Table, output.Markdown} {
 		var out bytes.Buffer
 		if err := Write(&out, format, rec, Options{}); err != nil {
 			t.Fatal(err)
@@ -40,7 +41,7 @@ func TestDeliveries(t *testing.T) {
 	}
 	rec.Deliveries = nil
 	var out bytes.Buffer
-	if err := Write(&out, FormatTable, rec, Options{}); err != nil || strings.Contains(out.String(), "Deliveries") {
+	if err := Write(&out, output.Table, rec, Options{}); err != nil || strings.Contains(out.String(), "Deliveries") {
 		t.Errorf("the report of a run without receivers mentions deliveries: %v", err)
 	}
 }

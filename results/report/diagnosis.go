@@ -78,7 +78,7 @@ func briefDiagnosis(rec *results.Record, width int) []human.Line {
 // DiagnosisSections returns three sections of a report: the causes of slow requests with
 // what was not read, the longest stalls, and the accounts of the nodes' time. The remedies
 // are not among them. It returns none if d is nil.
-func DiagnosisSections(d *results.Diagnosis) []Section {
+func DiagnosisSections(d *results.Diagnosis) []human.Section {
 	if d == nil {
 		return nil
 	}
@@ -152,12 +152,9 @@ func remediesSection(d *results.Diagnosis) human.Section {
 	})}
 }
 
-// Mark is a named moment or stretch on the time axis of a chart.
-type Mark = plot.Rule
-
 // StallMarks returns the longest stalls of a diagnosis, which may be nil, as marks for a
 // chart over the seconds of the measurement.
-func StallMarks(d *results.Diagnosis) []Mark {
+func StallMarks(d *results.Diagnosis) []plot.Rule {
 	if d == nil {
 		return nil
 	}

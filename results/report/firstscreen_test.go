@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/tables"
@@ -85,7 +86,7 @@ func TestOnlyABacklogThatNoiseMayExplainLosesItsBound(t *testing.T) {
 		"an outage":           {onABusyMachine(changed(func() *results.Record { return changed(attached, behind) }, withAnOutage)), true},
 	} {
 		judged(t, c.rec, "p50 < 1us")
-		for _, text := range []string{summary(t, c.rec, Options{}), written(t, FormatMarkdown, c.rec)} {
+		for _, text := range []string{summary(t, c.rec, Options{}), written(t, output.Markdown, c.rec)} {
 			for _, start := range []string{`p50 latency[ |]+`, `GET[ |]+10,000[ |]+`, `: p50 `} {
 				if shown := regexp.MustCompile(start + `(≥?)1`).FindStringSubmatch(text); shown == nil || (shown[1] != "") != c.bound {
 					t.Errorf("%s: want a ≥ after %q: %t\n%s", name, start, c.bound, text)
@@ -113,8 +114,8 @@ func TestTheEventsOfASummaryIncludeTheWorstAndFitOneTable(t *testing.T) {
 
 func TestOnlyTheDetailsNameThePriorityOfLocalServers(t *testing.T) {
 	rec := changed(full, func(r *results.Record) { r.Target.Nice = new(10) })
-	if !strings.Contains(written(t, FormatTable, rec), "lower priority (nice 10)") || strings.Contains(summary(t, rec, Options{}), "nice") {
-		t.Error(written(t, FormatTable, rec))
+	if !strings.Contains(written(t, output.Table, rec), "lower priority (nice 10)") || strings.Contains(summary(t, rec, Options{}), "nice") {
+		t.Error(written(t, output.Table, rec))
 	}
 }
 

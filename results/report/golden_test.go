@@ -182,12 +182,12 @@ func TestGolden(t *testing.T) {
 		"full": full, "outage": outage, "saturated": saturated, "interrupted": interrupted, "attached": attached, "noisy": noisy, "nothing": nothing,
 	} {
 		for ending, write := range map[string]func(*bytes.Buffer) error{
-			"txt": func(b *bytes.Buffer) error { return Write(b, FormatTable, rec(), Options{Path: "runs/x/run.json"}) },
+			"txt": func(b *bytes.Buffer) error { return Write(b, output.Table, rec(), Options{Path: "runs/x/run.json"}) },
 			"80.txt": func(b *bytes.Buffer) error {
-				return Write(b, FormatTable, rec(), Options{Width: 80, Color: name == "interrupted"})
+				return Write(b, output.Table, rec(), Options{Width: 80, Color: name == "interrupted"})
 			},
-			"md":  func(b *bytes.Buffer) error { return Write(b, FormatMarkdown, rec(), Options{Path: "runs/x/run.json"}) },
-			"csv": func(b *bytes.Buffer) error { return Write(b, FormatCSV, rec(), Options{}) },
+			"md":  func(b *bytes.Buffer) error { return Write(b, output.Markdown, rec(), Options{Path: "runs/x/run.json"}) },
+			"csv": func(b *bytes.Buffer) error { return Write(b, output.CSV, rec(), Options{}) },
 		} {
 			var out bytes.Buffer
 			if err := write(&out); err != nil {
@@ -236,7 +236,7 @@ func TestNoEscapesReachTheTerminal(t *testing.T) {
 	rec := interrupted()
 	rec.Name, rec.Target.Version, rec.Skew.HottestTags[0].Tag = "a\x1b[2J", "\x07", "\x1b]0;x"
 	rec.Verdict.Reasons, rec.Nodes[0].Addr = []string{"\x1b[31m"}, "\u202e"
-	for _, format := range []string{FormatTable, FormatMarkdown, FormatCSV} {
+	for _, format := range []string{output.Table, output.Markdown, output.CSV} {
 		var out bytes.Buffer
 		if err := Write(&out, format, rec, Options{}); err != nil {
 			t.Fatal(err)
@@ -251,7 +251,7 @@ func TestNoEscapesReachTheTerminal(t *testing.T) {
 // writes values unchanged.
 func TestCSVColumns(t *testing.T) {
 	var out bytes.Buffer
-	if err := WriteRuns(&out, FormatCSV, []*results.Record{full(), nothing(), interrupted()}, nil, Options{}); err != nil {
+	if err := WriteRuns(&out, output.CSV, []*results.Record{full(), nothing(), interrupted()}, nil, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	if lines := strings.Count(out.String(), "\n"); lines != 4 {
@@ -301,7 +301,7 @@ func TestJSONEqualsRunFile(t *testing.T) {
 	}
 	for _, r := range []*results.Record{rec, back} {
 		var out bytes.Buffer
-		if err := Write(&out, FormatJSON, r, Options{}); err != nil {
+		if err := Write(&out, output.JSON, r, Options{}); err != nil {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(out.Bytes(), want) {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
@@ -21,7 +23,7 @@ func changed(of func() *results.Record, how func(*results.Record)) *results.Reco
 func headlineLines(h *headline) []string {
 	s := h.section(0, whole)
 	rows := lists.Map(s.Table.Rows, func(row []string) string { return strings.Join(lists.Map(row, strings.TrimSpace), "|") })
-	return append(rows, lists.Map(append(s.Notes, h.hints().Notes...), func(l Line) string { return l.Text })...)
+	return append(rows, lists.Map(append(s.Notes, h.hints().Notes...), func(l human.Line) string { return l.Text })...)
 }
 
 func TestHeadlineCells(t *testing.T) {
@@ -108,7 +110,7 @@ func TestEveryPlaceHasTheMigrationTimeOfTheTable(t *testing.T) {
 		r.Events[0].Seconds = 1.59
 	})
 	var page strings.Builder
-	if err := Write(&page, FormatHTML, rec, Options{}); err != nil {
+	if err := Write(&page, output.HTML, rec, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	text := strings.Join(strings.Fields(page.String()), " ") // without the non-breaking spaces
@@ -179,7 +181,7 @@ func TestCommandsShareTheBoundOfTheRun(t *testing.T) {
 
 func TestSeveralRunsFitAScreen(t *testing.T) {
 	var out strings.Builder
-	err := WriteRuns(&out, FormatTable, []*results.Record{full(), full()}, nil, Options{Width: 80, Height: 24})
+	err := WriteRuns(&out, output.Table, []*results.Record{full(), full()}, nil, Options{Width: 80, Height: 24})
 	if err != nil || strings.Count(out.String(), "\n") > 23 {
 		t.Errorf("%v:\n%s", err, &out)
 	}
@@ -188,7 +190,7 @@ func TestSeveralRunsFitAScreen(t *testing.T) {
 func TestMarkdownIsTheSameOnATerminal(t *testing.T) {
 	var piped, shown strings.Builder
 	for out, width := range map[*strings.Builder]int{&piped: 0, &shown: 80} {
-		if err := Write(out, FormatMarkdown, migrated(), Options{Width: width}); err != nil {
+		if err := Write(out, output.Markdown, migrated(), Options{Width: width}); err != nil {
 			t.Fatal(err)
 		}
 	}

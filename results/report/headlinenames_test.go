@@ -9,6 +9,8 @@ import (
 	"github.com/clipperhouse/displaywidth"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/base/notice"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -124,7 +126,7 @@ func TestMarkdownEndsWithTheCommand(t *testing.T) {
 		}
 		*rec = *read
 	}
-	if err := Comparison(&out, FormatMarkdown, c, Options{}); err != nil {
+	if err := Comparison(&out, output.Markdown, c, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	want := ` loadgen reference 'local:valkey --server-arg "tls-key-file-pass SECRET" -P 2'` + "\n\n</details>\n"
@@ -157,7 +159,7 @@ func TestNoiseIsSaidOnce(t *testing.T) {
 	rec := full()
 	rec.Environment.StealShare = 0.24
 	rec.Verdict = results.Verdict{}
-	rec.Notify(results.NoticeKind{Code: "cpu_stolen", Severity: "warning"}.New("the hypervisor took 24.0 % of the CPU time"))
+	rec.Notify(notice.Kind{Code: "cpu_stolen", Severity: "warning"}.New("the hypervisor took 24.0 % of the CPU time"))
 	assess.Fill(rec)
 	text := summary(t, rec, Options{})
 	if strings.Count(text, "24.0") != 1 || !strings.Contains(text, "Verdict: UNSTEADY\n  The host of") || strings.Contains(text, "40,070 ops/s*") {

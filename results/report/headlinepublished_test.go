@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -15,10 +16,10 @@ func TestPublishedFiguresAreShownAndNotJudged(t *testing.T) {
 		rec.Operations[1].Response = spread(10_000, 20_000)
 	}
 	for format, want := range map[string]string{
-		FormatTable:    `(?s)measured for 10.0 s.*No difference shown between.*p99.9 latency.*max latency.*mean latency.*SET, b[^\n]* 20.0 ms`,
-		FormatMarkdown: `(?s)\| SET +\| b[^\n]* 20.0.ms.*<summary>Details`,
-		FormatOps:      `,SET,.*,20000,.*,"?b `,
-		"csv-table":    `,p999_us,.*,mean_us,.*,busiest_cpus,`,
+		output.Table:    `(?s)measured for 10.0 s.*No difference shown between.*p99.9 latency.*max latency.*mean latency.*SET, b[^\n]* 20.0 ms`,
+		output.Markdown: `(?s)\| SET +\| b[^\n]* 20.0.ms.*<summary>Details`,
+		FormatOps:       `,SET,.*,20000,.*,"?b `,
+		"csv-table":     `,p999_us,.*,mean_us,.*,busiest_cpus,`,
 	} {
 		var out strings.Builder
 		if err := Comparison(&out, format, c, Options{}); err != nil {
@@ -58,7 +59,7 @@ func TestExistingServersShowTheirUsedMemory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for format, want := range map[string]string{FormatTable: `used memory +2.00 MB`, "csv-table": "memory_bytes:history"} {
+		for format, want := range map[string]string{output.Table: `used memory +2.00 MB`, "csv-table": "memory_bytes:history"} {
 			var out strings.Builder
 			if err := Comparison(&out, format, c, Options{}); err != nil {
 				t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -260,7 +261,7 @@ func TestComparisonPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if err := ComparisonOutput(c, sides, "").Write(&out, FormatHTML, human.Style{}); err != nil {
+	if err := ComparisonOutput(c, sides, "").Write(&out, output.HTML, human.Style{}); err != nil {
 		t.Fatal(err)
 	}
 	page := out.String()
@@ -272,7 +273,7 @@ func TestComparisonPage(t *testing.T) {
 	if strings.Contains(page, "<b>") {
 		t.Error("the page contains a side's name unescaped")
 	}
-	if err := Comparison(io.Discard, FormatHTML, c, Options{}); err != nil {
+	if err := Comparison(io.Discard, output.HTML, c, Options{}); err != nil {
 		t.Error(err)
 	}
 }

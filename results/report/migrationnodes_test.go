@@ -6,6 +6,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
@@ -33,12 +34,12 @@ func TestMigrationByNode(t *testing.T) {
 		format       string
 		want, unwant string
 	}{
-		{1, FormatTable, "a:1 5 → 0 1,300 → 0 41.0 MB → 4.00 MB ≥46.0 MB b:1 0 → 5 – → 1,300 – → 40.0 MB ≥90.0 MB", "3.98 MB"},
+		{1, output.Table, "a:1 5 → 0 1,300 → 0 41.0 MB → 4.00 MB ≥46.0 MB b:1 0 → 5 – → 1,300 – → 40.0 MB ≥90.0 MB", "3.98 MB"},
 		{1, "csv-migration-nodes", ",2,a:1,true,false,5,0,1300,0,41000000,4000000,46000000,false,false,peak_memory_bytes:at_least", ",1,a:1"},
 		{1, "csv-migration-nodes", ",2,b:1,false,true,0,5,,1300,,40000000,90000000,", "NaN"},
 		{1, "csv-roles", ",3980000,", "46000000"},
-		{2, FormatMarkdown, "peak memory of source | ≥46.0 MB", "peak memory of source | ≥90"},
-		{2, FormatMarkdown, "peak memory of any node | ≥90.0 MB", "peak memory of any node | ≥46"},
+		{2, output.Markdown, "peak memory of source | ≥46.0 MB", "peak memory of source | ≥90"},
+		{2, output.Markdown, "peak memory of any node | ≥90.0 MB", "peak memory of any node | ≥46"},
 		{2, "csv-table", ",migration_2_after_ops_per_s", "NaN"},
 		{2, "csv-table", ",46000000,90000000", "NaN"},
 		{2, "csv-table", "source_peak_memory_bytes:at_least", "NaN"},

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
@@ -15,9 +16,9 @@ func TestReportsShowTheSeries(t *testing.T) {
 	}}}
 	without.NodeSeries = &results.NodeSeries{Missing: "agents sent the load"}
 	for format, wants := range map[string][]string{
-		FormatHTML:        {"CPU by node over time", "Commands by node over time", "Memory by node over time", "Throughput over time, by system", "own checks"},
-		FormatTable:       {"no series by node: agents sent the load"},
-		FormatJSON:        {`"cpus": [null,0.25]`},
+		output.HTML:       {"CPU by node over time", "Commands by node over time", "Memory by node over time", "Throughput over time, by system", "own checks"},
+		output.Table:      {"no series by node: agents sent the load"},
+		output.JSON:       {`"cpus": [null,0.25]`},
 		"csv-node-series": {"node,replica,at_s,duration_s,server_cpus,commands_per_s,memory_bytes,keys\n", "a:1,false,0,1,,7,,\n", "a:1,false,1,1.25,0.25,,50000000000,\n"},
 	} {
 		var out strings.Builder

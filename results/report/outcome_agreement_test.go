@@ -13,6 +13,8 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -96,7 +98,7 @@ func outcomesForPrograms(t *testing.T, c *compare.Comparison) (inCSV, inJSON map
 		inCSV[row[slices.Index(rows[0], "metric")]] = row[slices.Index(rows[0], "outcome")]
 	}
 	var read compare.Comparison
-	if err := json.NewDecoder(written(FormatJSON)).Decode(&read); err != nil {
+	if err := json.NewDecoder(written(output.JSON)).Decode(&read); err != nil {
 		t.Fatal(err)
 	}
 	inJSON = map[string]string{}
@@ -137,9 +139,9 @@ func gatesOn(t *testing.T, m *assess.Metric) []compare.Gate {
 func gatedOutcome(t *testing.T, c *compare.Comparison, m *assess.Metric) string {
 	t.Helper()
 	switch judged := c.Judge(gatesOn(t, m)); {
-	case judged[0].Outcome == compare.Held:
+	case judged[0].Outcome == gate.Held:
 		return compare.Better
-	case judged[1].Outcome == compare.Broken:
+	case judged[1].Outcome == gate.Broken:
 		return compare.Worse
 	}
 	return ""

@@ -9,7 +9,7 @@ import (
 
 // Overview returns the tables of several runs, with a path for each, and their gates and warnings, but
 // not their own reports. width is that of a terminal, or 0.
-func Overview(records []*results.Record, paths []string, width int) *Document {
+func Overview(records []*results.Record, paths []string, width int) *human.Document {
 	doc := runsOverview(records, paths, width, whole)
 	for i, rec := range records {
 		name := func(l human.Line) human.Line {

@@ -33,49 +33,17 @@ type Options struct {
 	Page   string // path of the HTML page of the record; "": there is none
 }
 
-// The types that functions of this package return.
-type (
-	// Document is a report for people: a Title and Sections. Its method Markdown(w)
-	// writes it. For all fields and methods, run
-	//
-	//	go doc slotbench/internal/text/human.Document
-	Document = human.Document
-	// Section is a heading of a Document with its sentences, charts and table.
-	Section = human.Section
-	// Line is a sentence with a tone, such as good or bad news.
-	Line = human.Line
-	// Tone says whether a Line is good or bad news.
-	Tone = human.Tone
-	// Output is a report in all its formats.
-	Output = output.Report
-	// Style says how an Output is written for a terminal.
-	Style = human.Style
-	// View says where the Document of an Output will be shown.
-	View = output.View
-	// Medium is where a document is shown: a terminal, Markdown or a page.
-	Medium = human.Medium
-	// Export is a format of an Output for programs.
-	Export = output.Export
-	// OutputFile is a file of an Output.
-	OutputFile = output.File
-)
-
 // The formats that Write supports.
 const (
-	FormatTable    = output.Table
-	FormatCSV      = output.CSV
-	FormatMarkdown = output.Markdown
-	FormatJSON     = output.JSON
-	FormatEvents   = "csv-events" // CSV with a line for each event
-	FormatNodes    = "csv-nodes"  // CSV with a line for each node
-	FormatOps      = "csv-operations"
-	FormatMetrics  = "csv-metrics"   // CSV with a line for each figure
-	FormatSeries   = "csv-intervals" // CSV with a line for each interval of time
-	FormatHTML     = output.HTML
-	FormatMemtier  = "memtier"
-	FormatRedis    = "redis-benchmark"
-	FormatHGRM     = "hgrm"
-	FormatHDRLog   = "hdrlog"
+	FormatEvents  = "csv-events" // CSV with a line for each event
+	FormatNodes   = "csv-nodes"  // CSV with a line for each node
+	FormatOps     = "csv-operations"
+	FormatMetrics = "csv-metrics"   // CSV with a line for each figure
+	FormatSeries  = "csv-intervals" // CSV with a line for each interval of time
+	FormatMemtier = "memtier"
+	FormatRedis   = "redis-benchmark"
+	FormatHGRM    = "hgrm"
+	FormatHDRLog  = "hdrlog"
 )
 
 // runTableNames lists the tables that a run may have as CSV.
@@ -86,7 +54,7 @@ var runTableNames = []string{
 
 // runsOutput returns records in all formats, with a path for each. Only a page, CSV
 // and the exports can show more than the first record.
-func runsOutput(records []*results.Record, paths []string, o Options) Output {
+func runsOutput(records []*results.Record, paths []string, o Options) output.Report {
 	together := func(write func(io.Writer, ...*results.Record) error) func(io.Writer) error {
 		return func(w io.Writer) error { return write(w, records...) }
 	}
@@ -100,7 +68,7 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 			return nil
 		}
 	}
-	return Output{
+	return output.Report{
 		Name:   "report",
 		Tables: runTableNames,
 		Document: func(view output.View) *human.Document {
@@ -121,7 +89,7 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 			{Format: FormatOps, Write: func(w io.Writer) error { return runsHeadline(records, paths...).operationsCSV(w) }},
 			{Format: FormatMetrics, Write: together(MetricsCSV)},
 			{Format: FormatSeries, Write: together(IntervalsCSV)},
-			{Format: FormatJSON, Write: each(JSON)},
+			{Format: output.JSON, Write: each(JSON)},
 			{Format: FormatMemtier, File: FileMemtier, Write: each(Memtier)},
 			{Format: FormatRedis, File: FileRedis, Write: each(RedisBenchmarkCSV)},
 			{Format: FormatHGRM, Write: each(HGRM)},
@@ -131,7 +99,7 @@ func runsOutput(records []*results.Record, paths []string, o Options) Output {
 }
 
 // RunOutput returns the report of a run in AllFormats.
-func RunOutput(rec *results.Record) Output {
+func RunOutput(rec *results.Record) output.Report {
 	return runsOutput([]*results.Record{rec}, []string{""}, Options{})
 }
 
@@ -142,7 +110,7 @@ func Formats() []string { return certainFormats(runsOutput(nil, nil, Options{}))
 func AllFormats() []string { return runsOutput(nil, nil, Options{}).Formats() }
 
 // certainFormats returns the formats that no result lacks.
-func certainFormats(out Output) []string {
+func certainFormats(out output.Report) []string {
 	out.Tables = []string{human.Summary, tables.SheetName}
 	return out.Formats()
 }
@@ -163,7 +131,7 @@ func Write(w io.Writer, format string, rec *results.Record, o Options) error {
 // paths replaces the Path of the options, and may be shorter than records.
 func WriteRuns(w io.Writer, format string, records []*results.Record, paths []string, o Options) error {
 	for _, rec := range records {
-		if rec.Verdict.Status != "" && format == FormatJSON { // a record of another program may have no verdict
+		if rec.Verdict.Status != "" && format == output.JSON { // a record of another program may have no verdict
 			assess.Fill(rec) // a stored record may lack its figures
 		}
 	}
@@ -171,10 +139,10 @@ func WriteRuns(w io.Writer, format string, records []*results.Record, paths []st
 		return errors.New("no record to report")
 	}
 	paths = slices.Concat(paths, make([]string, len(records)))
-	if len(records) == 1 || (format != FormatTable && format != FormatMarkdown) {
+	if len(records) == 1 || (format != output.Table && format != output.Markdown) {
 		return runsOutput(records, paths, o).Write(w, format, o.style())
 	}
-	if format == FormatMarkdown {
+	if format == output.Markdown {
 		doc := runsOverview(records, paths, 0, whole)
 		for i, rec := range records {
 			doc.Chapters = append(doc.Chapters, runDocument(rec, Options{Path: paths[i]}))
@@ -221,7 +189,7 @@ func writeJSON(w io.Writer, what string, value any) error {
 
 // Table writes the report for a terminal.
 func Table(w io.Writer, rec *results.Record, o Options) error {
-	return Write(w, FormatTable, rec, o)
+	return Write(w, output.Table, rec, o)
 }
 
 // JSON writes the content of run.json.

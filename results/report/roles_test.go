@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
@@ -37,9 +38,9 @@ func TestMigrationsByRoleAndOneByOne(t *testing.T) {
 		want   []string
 	}{
 		{1, "csv-roles", []string{"2,source,during,3,,1000,,2000,9000,0.2,,,max_us:at_least", "1,redirected,during,,,2,,,70000"}},
-		{1, FormatMarkdown, []string{"source (3)", "| 2.00 ms | ≥9.00 ms | 0.200 |"}},
+		{1, output.Markdown, []string{"source (3)", "| 2.00 ms | ≥9.00 ms | 0.200 |"}},
 		{2, "csv-table", []string{",source_cpus,", ",destination_cpus,", ",busiest_cpus,", ",migration_1_s,", ",1,900,600,950,3,900,200,950"}},
-		{2, FormatMarkdown, []string{
+		{2, output.Markdown, []string{
 			"CPUs of source | 0.200 | 0.300 |", "migration 2 of 2 | 2.00 s | 3.00 s |", "throughput during | 300 ops/s | 200 ops/s |",
 		}},
 	} {
@@ -72,7 +73,7 @@ func TestShortPeriodHasNoRate(t *testing.T) {
 		rec.Events[0].After = &results.Window{Seconds: c.seconds, Requests: c.requests, OpsPerSec: rate, ServedPerSec: new(rate)}
 		rec.Migrations[0].Roles.Source.After.OpsPerSec = new(rate)
 		runs := []*results.Record{rec, scaledOutAndIn(3)}
-		for format, n := range map[string]int{FormatMarkdown: 1, "csv-roles": 1, "csv-events": 1, "csv-table": 2} {
+		for format, n := range map[string]int{output.Markdown: 1, "csv-roles": 1, "csv-events": 1, "csv-table": 2} {
 			var out strings.Builder
 			if err := WriteRuns(&out, format, runs[:n], []string{"a", "b"}[:n], Options{}); err != nil {
 				t.Fatal(err)

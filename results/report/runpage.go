@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/heads"
 	"slotbench/results/overtime"
@@ -15,7 +16,7 @@ import (
 // HTML writes the full reports of the records as one self-contained page, side
 // by side if there are several.
 func HTML(w io.Writer, records []*results.Record, paths []string) error {
-	return WriteRuns(w, FormatHTML, records, paths, Options{})
+	return WriteRuns(w, output.HTML, records, paths, Options{})
 }
 
 // runsPage returns the document for the page of one or more runs, with a path for each.

@@ -12,6 +12,8 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -63,7 +65,7 @@ func TestSuiteInEachFormat(t *testing.T) {
 		}
 		return &out
 	}
-	golden(t, "suite.md", write(c, FormatMarkdown).Bytes())
+	golden(t, "suite.md", write(c, output.Markdown).Bytes())
 	for _, format := range ComparisonOutput(c, nil, "").FilledFormats() {
 		out := write(c, format)
 		if table := strings.TrimPrefix(format, "csv-"); slices.Contains(passedTableNames, table) && len(passedRows(c.Tests[4], table)) == 0 {
@@ -72,7 +74,7 @@ func TestSuiteInEachFormat(t *testing.T) {
 		if text := out.String(); !strings.Contains(text, "INLINE") || !strings.Contains(text, "LRANGE") {
 			t.Errorf("%s lacks a test:\n%s", format, text)
 		}
-		if !strings.HasPrefix(format, FormatCSV) {
+		if !strings.HasPrefix(format, output.CSV) {
 			continue
 		}
 		lines, err := csv.NewReader(out).ReadAll()
@@ -84,7 +86,7 @@ func TestSuiteInEachFormat(t *testing.T) {
 		if at < 0 || slices.ContainsFunc(alone, func(name string) bool { return !slices.Contains(lines[0], name) }) {
 			t.Fatalf("%s has the columns %q, and one test has %q", format, lines[0], alone)
 		}
-		if format == "csv-summary" && (len(lines) != 13 || lines[12][at] != "'=new" || !slices.Contains(lines[2], compare.CannotTell)) {
+		if format == "csv-summary" && (len(lines) != 13 || lines[12][at] != "'=new" || !slices.Contains(lines[2], gate.CannotTell)) {
 			t.Errorf("want two rows for each test, and their gates: %q", lines)
 		}
 	}
@@ -169,7 +171,7 @@ func TestScreenOfALongSuite(t *testing.T) {
 func TestSuiteInMarkdownFits80Columns(t *testing.T) {
 	testkit.Long(t)
 	var out strings.Builder
-	if err := Comparison(&out, FormatMarkdown, longSuite(t), Options{}); err != nil {
+	if err := Comparison(&out, output.Markdown, longSuite(t), Options{}); err != nil {
 		t.Fatal(err)
 	}
 	head := regexp.MustCompile(`\| throughput .*interval.*`).FindString(out.String())

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -79,7 +80,7 @@ func TestTheFullComparisonHasEachSystemsTables(t *testing.T) {
 		r.Replicas = []results.Replica{{Addr: "replica:7", Ops: 9}}
 		r.Phases = []results.MeasuredPhase{{Name: "lunch", Kind: "steady", Totals: results.Totals{HitRatio: new(0.375)}}}
 	})
-	for _, format := range []string{FormatTable, FormatMarkdown, FormatHTML} {
+	for _, format := range []string{output.Table, output.Markdown, output.HTML} {
 		if text := comparisonText(t, c, format); !strings.Contains(text, "replica:7") || !strings.Contains(text, "lunch") || !strings.Contains(text, "37.5") {
 			t.Errorf("%s lacks the replica, the phase or its hit ratio", format)
 		}
@@ -91,13 +92,13 @@ func TestTheFullComparisonHasEachSystemsTables(t *testing.T) {
 }
 
 func TestRowsOfEvictionsAndSeveralOutages(t *testing.T) {
-	plain := comparisonText(t, changedComparison(t, func(*results.Record) {}), FormatTable)
+	plain := comparisonText(t, changedComparison(t, func(*results.Record) {}), output.Table)
 	text := comparisonText(t, changedComparison(t, func(r *results.Record) {
 		r.Evictions = &results.Evictions{Measured: 4321}
 		for _, seconds := range []float64{2, 3} {
 			r.Events = append(r.Events, results.Event{Kind: "kill", Outcome: results.EventDone, Unavailable: &seconds, Outage: &results.Outage{}})
 		}
-	}), FormatTable)
+	}), output.Table)
 	for _, want := range []string{"evicted keys", "4,321", "longest downtime"} {
 		if !strings.Contains(text, want) || strings.Contains(plain, want) {
 			t.Errorf("want %q only with evictions and two outages:\n%s", want, text)

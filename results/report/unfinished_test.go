@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/text/output"
 	"slotbench/results"
 )
 
@@ -26,7 +27,9 @@ func TestAnUnfinishedRunHasNoFalseZeros(t *testing.T) {
 	if _, err := results.Unmarshal(out.Bytes()); err != nil {
 		t.Error(err)
 	}
-	main := func(w io.Writer, runs ...*results.Record) error { return WriteRuns(w, FormatCSV, runs, nil, Options{}) }
+	main := func(w io.Writer, runs ...*results.Record) error {
+		return WriteRuns(w, output.CSV, runs, nil, Options{})
+	}
 	for _, test := range []struct {
 		write        func(io.Writer, ...*results.Record) error
 		column, want string

@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/dragonfly"
@@ -99,7 +100,7 @@ func (b *Balancer) Strategy() targets.Strategy { return b.options.Strategy }
 func (b *Balancer) Limits() BalanceLimits { return b.options.Limits }
 
 // Stats returns the statistics of the nodes.
-func (b *Balancer) Stats(ctx context.Context) ([]targets.NodeStats, error) { return b.nodes.Stats(ctx) }
+func (b *Balancer) Stats(ctx context.Context) ([]serverinfo.Stats, error) { return b.nodes.Stats(ctx) }
 
 // Topology returns the present owners of the slots.
 func (b *Balancer) Topology(ctx context.Context) (*slot.Topology, error) {

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -36,7 +37,7 @@ type BalanceLimits struct {
 }
 
 // Room returns the number of bytes that may still move to a node.
-func (l BalanceLimits) Room(n targets.NodeStats) known.Value[float64] {
+func (l BalanceLimits) Room(n serverinfo.Stats) known.Value[float64] {
 	if l.AnyRoom {
 		return known.Is(memoryfit.Of(n).AtMost(l.Free))
 	}

@@ -70,7 +70,7 @@ func (p *evictingPair) do(node int, words ...any) {
 	}
 }
 
-func (p *evictingPair) stats(node int) targets.NodeStats {
+func (p *evictingPair) stats(node int) serverinfo.Stats {
 	stats, err := p.InfoStats(p.t.Context(), node)
 	if err != nil {
 		p.t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/redis/memoryfit"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets/nodes"
 )
 
@@ -19,16 +19,16 @@ import (
 // reason, WatchRoom calls full once and stops. The statistics in before date
 // from when writing began. If no node can have a memory limit that shows,
 // WatchRoom does nothing.
-func WatchRoom(ctx context.Context, before []targets.NodeStats, stats func(context.Context) ([]targets.NodeStats, error),
-	crowding func(before, last, now targets.NodeStats) string, full func(error)) (stop func()) {
-	if !slices.ContainsFunc(before, func(node targets.NodeStats) bool { return node.LimitBytes != 0 || node.OSLimitBytes > 0 }) {
+func WatchRoom(ctx context.Context, before []serverinfo.Stats, stats func(context.Context) ([]serverinfo.Stats, error),
+	crowding func(before, last, now serverinfo.Stats) string, full func(error)) (stop func()) {
+	if !slices.ContainsFunc(before, func(node serverinfo.Stats) bool { return node.LimitBytes != 0 || node.OSLimitBytes > 0 }) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		first := slices.Clone(before)
-		last := make([]targets.NodeStats, len(before)) // before may be too old to show the speed of growth
+		last := make([]serverinfo.Stats, len(before)) // before may be too old to show the speed of growth
 		for ; ctx.Err() == nil; _ = await.Pause(ctx, memoryfit.ReadEvery) {
 			now, err := stats(ctx) // other checks report nodes that do not answer
 			if nodes.IsErrorReply(err) && strings.Contains(err.Error(), "NOPERM") {

@@ -9,19 +9,19 @@ import (
 	"time"
 
 	"slotbench/internal/redis/memoryfit"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 func TestUnknownRoomIsNotEndless(t *testing.T) {
 	for name, test := range map[string]struct {
-		node targets.NodeStats
+		node serverinfo.Stats
 		want string
 	}{
-		"no limit":                {targets.NodeStats{UsedBytes: -1}, "+Inf"},
-		"a limit":                 {targets.NodeStats{LimitBytes: 100, UsedBytes: 30}, "60"},
-		"unknown limit":           {targets.NodeStats{LimitBytes: -1, UsedBytes: 30}, "unknown"},
-		"unknown use":             {targets.NodeStats{LimitBytes: 100, UsedBytes: -1}, "unknown"},
-		"unknown, evicts nothing": {targets.NodeStats{LimitBytes: -1, Policy: "noeviction"}, "+Inf"},
+		"no limit":                {serverinfo.Stats{UsedBytes: -1}, "+Inf"},
+		"a limit":                 {serverinfo.Stats{LimitBytes: 100, UsedBytes: 30}, "60"},
+		"unknown limit":           {serverinfo.Stats{LimitBytes: -1, UsedBytes: 30}, "unknown"},
+		"unknown use":             {serverinfo.Stats{LimitBytes: 100, UsedBytes: -1}, "unknown"},
+		"unknown, evicts nothing": {serverinfo.Stats{LimitBytes: -1, Policy: "noeviction"}, "+Inf"},
 	} {
 		room, err := BalanceLimits{Free: 0.1}.Room(test.node).Get()
 		got := fmt.Sprint(room)
@@ -35,11 +35,11 @@ func TestUnknownRoomIsNotEndless(t *testing.T) {
 }
 
 func TestWatchRoom(t *testing.T) {
-	type stats = []targets.NodeStats
-	roomy := targets.NodeStats{Addr: "a:1", LimitBytes: 100, UsedBytes: 10}
-	mute := targets.NodeStats{Addr: "a:1", LimitBytes: -1, UsedBytes: -1}
-	evicting := targets.NodeStats{Addr: "a:1", LimitBytes: -1, UsedBytes: -1, Evicted: 3}
-	full := targets.NodeStats{Addr: "b:1", LimitBytes: 100, UsedBytes: 100}
+	type stats = []serverinfo.Stats
+	roomy := serverinfo.Stats{Addr: "a:1", LimitBytes: 100, UsedBytes: 10}
+	mute := serverinfo.Stats{Addr: "a:1", LimitBytes: -1, UsedBytes: -1}
+	evicting := serverinfo.Stats{Addr: "a:1", LimitBytes: -1, UsedBytes: -1, Evicted: 3}
+	full := serverinfo.Stats{Addr: "b:1", LimitBytes: 100, UsedBytes: 100}
 	for name, test := range map[string]struct {
 		before, now stats
 		want        string

@@ -15,8 +15,8 @@ import (
 
 	"slotbench/internal/base/known"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets/nodes"
 )
 
 // ErrRefused means that a configuration was sent to no node, because it would
@@ -117,8 +117,8 @@ var errDiffer = errors.New("the nodes have different configurations")
 
 // members returns the servers of a view as text, in an order that does not
 // depend on the view.
-func members(v nodes.View) string {
-	names := lists.Map(v.Primaries, func(p nodes.Primary) string { return p.ID })
+func members(v clusternodes.View) string {
+	names := lists.Map(v.Primaries, func(p clusternodes.Primary) string { return p.ID })
 	for _, r := range v.Replicas {
 		names = append(names, r.ID+" (replica of "+r.Of+")")
 	}

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -40,8 +41,8 @@ const recordedShards = `[["slots",[0,5460],"nodes",[
 func TestParseReplicas(t *testing.T) {
 	got, err := parseReplicas(answer(recordedShards))
 	want := []nodes.DflyReplica{
-		{Replica: nodes.Replica{Node: slot.Node{ID: "r", Host: "h", Port: 2}, Of: "a"}},
-		{Replica: nodes.Replica{Node: slot.Node{ID: "s", Host: "h", Port: 3}, Of: "a"}, Health: nodes.HealthFail},
+		{Replica: clusternodes.Replica{Node: slot.Node{ID: "r", Host: "h", Port: 2}, Of: "a"}},
+		{Replica: clusternodes.Replica{Node: slot.Node{ID: "s", Host: "h", Port: 3}, Of: "a"}, Health: nodes.HealthFail},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)

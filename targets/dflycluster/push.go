@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -187,7 +188,7 @@ func (c *Cluster) addHidden(ctx context.Context, known []nodes.DflyReplica, prim
 		}
 		found.ID = fmt.Sprint(id)
 		if !slices.ContainsFunc(known, func(r nodes.DflyReplica) bool { return r.ID == found.ID }) { // otherwise it is a known replica with a second address
-			known = append(known, nodes.DflyReplica{Replica: nodes.Replica{Node: found, Of: primary.ID}, Health: nodes.HealthHidden})
+			known = append(known, nodes.DflyReplica{Replica: clusternodes.Replica{Node: found, Of: primary.ID}, Health: nodes.HealthHidden})
 		}
 	}
 	return known
@@ -230,7 +231,7 @@ func parseReplicas(answer any) ([]nodes.DflyReplica, error) {
 				health = ""
 			}
 			replicas = append(replicas, nodes.DflyReplica{
-				Replica: nodes.Replica{Node: slot.Node{ID: id, Host: host, Port: int(port)}, Of: primary}, Health: health,
+				Replica: clusternodes.Replica{Node: slot.Node{ID: id, Host: host, Port: int(port)}, Of: primary}, Health: health,
 			})
 		}
 	}

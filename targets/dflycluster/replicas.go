@@ -9,6 +9,8 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -37,7 +39,7 @@ func (c *Cluster) startReplicas(ctx context.Context) ([]nodes.DflyReplica, error
 				return nil, fmt.Errorf("a replica of %s: %w", primary.Addr(), err)
 			}
 			replica.ID = fmt.Sprint(id)
-			all = append(all, nodes.DflyReplica{Replica: nodes.Replica{Node: replica, Of: primary.ID}})
+			all = append(all, nodes.DflyReplica{Replica: clusternodes.Replica{Node: replica, Of: primary.ID}})
 		}
 	}
 	return all, nil
@@ -87,7 +89,7 @@ func (c *Cluster) Replicas(ctx context.Context) ([]targets.Replica, error) {
 
 // Standby returns the statistics of the replicas. It leaves out the replicas
 // that do not answer, and returns an error that names them.
-func (c *Cluster) Standby(ctx context.Context) ([]targets.NodeStats, error) {
+func (c *Cluster) Standby(ctx context.Context) ([]serverinfo.Stats, error) {
 	replicas, err := c.visibleReplicas(ctx)
 	servers := lists.Map(replicas, func(replica nodes.DflyReplica) slot.Node { return replica.Node })
 	all, failed := c.StatsOf(ctx, servers)

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
@@ -24,7 +25,7 @@ type report struct {
 
 // state is a server's configuration and its migrations.
 type state struct {
-	view     nodes.View          // the zero View if the server has no configuration
+	view     clusternodes.View   // the zero View if the server has no configuration
 	finished []inspect.Migration // have finished, but the configuration still names their source
 }
 

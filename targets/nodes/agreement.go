@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
 
@@ -53,7 +54,7 @@ func (n *Nodes) statesOf(ctx context.Context, servers []slot.Node) []string {
 }
 
 // configurationOf returns what all servers must see alike.
-func configurationOf(view View) string {
+func configurationOf(view clusternodes.View) string {
 	var lines []string
 	for _, primary := range view.Primaries {
 		lines = append(lines, fmt.Sprint(primary.ID, " owns ", slot.Text(primary.Owned)))

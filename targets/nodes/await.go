@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
 
@@ -74,8 +75,8 @@ func (n *Nodes) AwaitSettled(ctx context.Context) error {
 
 // isSettled reports whether a node sees itself as a primary with the given
 // slots.
-func isSettled(own View, slots []slot.Range) bool {
-	return slices.ContainsFunc(own.Primaries, func(p Primary) bool { return p.ID == own.Myself && slices.Equal(p.Owned, slots) })
+func isSettled(own clusternodes.View, slots []slot.Range) bool {
+	return slices.ContainsFunc(own.Primaries, func(p clusternodes.Primary) bool { return p.ID == own.Myself && slices.Equal(p.Owned, slots) })
 }
 
 // gonePoll is the interval between attempts to reach a target that does not

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/redisclient"
 )
 
@@ -54,10 +55,10 @@ type busServer struct {
 	takesPart bool
 	own       *Nodes // holds the connection if the server is no known primary; else nil
 
-	view     View // at the last look
-	silent   bool // it is a bystander that has not answered
-	listener node // subscribed to the echoes, if it has a client
-	unread   int  // replies that wait at the listener; see listen
+	view     clusternodes.View // at the last look
+	silent   bool              // it is a bystander that has not answered
+	listener node              // subscribed to the echoes, if it has a client
+	unread   int               // replies that wait at the listener; see listen
 }
 
 // link is the way from one server to another.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -178,7 +179,7 @@ type protectedPair struct {
 }
 
 // covers reports whether the record holds for moves, given the view of their source.
-func (p protectedPair) covers(source View, moves []targets.Move) bool {
+func (p protectedPair) covers(source clusternodes.View, moves []targets.Move) bool {
 	return source.OwnEpoch() == p.epoch && !slices.ContainsFunc(moves, func(m targets.Move) bool {
 		return !slot.Holds(p.owned, m.Slot) || slot.Holds(p.marked, m.Slot)
 	})
@@ -186,7 +187,7 @@ func (p protectedPair) covers(source View, moves []targets.Move) bool {
 
 // exposedPairs returns the moves that need protection, and have not got it from an earlier migration.
 func (g *busGuard) exposedPairs(ctx context.Context, moves []targets.Move) (exposed []exposedPair, err error) {
-	views := map[int]View{}
+	views := map[int]clusternodes.View{}
 	for _, b := range batches(moves) {
 		if to := g.traits[b.To]; !to.keepsMarks && !to.takesImports {
 			continue
@@ -305,7 +306,7 @@ func (g *busGuard) awaitClaims(ctx context.Context, move targets.Move) error {
 }
 
 // ownsNoMoreThan reports whether all slots of the node that returned view are among some slots.
-func ownsNoMoreThan(view View, slots []slot.Range) bool {
+func ownsNoMoreThan(view clusternodes.View, slots []slot.Range) bool {
 	own, _ := view.Primary(view.Myself)
 	for s := range slot.In(own.Owned) {
 		if !slot.Holds(slots, s) {
@@ -344,7 +345,7 @@ func (g *busGuard) awaitHeard(ctx context.Context, moved []targets.Moved) error 
 
 // hasHeard reports whether a server knows the epoch of a destination, and no longer names the source
 // as the owner of those moved slots that the destination still claims.
-func hasHeard(server, destination View, source string, moved []slot.Range) bool {
+func hasHeard(server, destination clusternodes.View, source string, moved []slot.Range) bool {
 	own, isPrimary := destination.Primary(destination.Myself)
 	if !isPrimary {
 		return true

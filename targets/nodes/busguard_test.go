@@ -51,7 +51,7 @@ func startLateCluster(t *testing.T, s *peer.Server, slots ...string) *lateCluste
 	return c
 }
 
-func (c *lateCluster) viewAt(i int) View {
+func (c *lateCluster) viewAt(i int) clusternodes.View {
 	view, err := c.View(testkit.Context(c.t), i)
 	if err != nil {
 		c.t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -186,13 +187,13 @@ func (m *mover) findSides(ctx context.Context, u *unfinished) (source, destinati
 
 // claimant returns the view of a primary that claims a slot. It asks the
 // primaries that a view lists.
-func (m *mover) claimant(ctx context.Context, s slot.Slot, listed View) (_ View, found bool) {
+func (m *mover) claimant(ctx context.Context, s slot.Slot, listed clusternodes.View) (_ clusternodes.View, found bool) {
 	for _, primary := range listed.Primaries {
 		if view, err := m.all.viewOf(ctx, primary.ID); err == nil && view.Claims(s) {
 			return view, true
 		}
 	}
-	return View{}, false
+	return clusternodes.View{}, false
 }
 
 // tellOwner tells the other side who owns a slot. A Redis node that imports a slot

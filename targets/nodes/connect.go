@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/redisclient"
 	"slotbench/internal/redis/resp"
@@ -144,7 +145,7 @@ func (h *hostNames) reach(addr string) string {
 // use the hosts that the cluster prefers, or other hosts that answer. The
 // parameter asked holds the node that returned the view, and host is that
 // node's host.
-func (o Options) ReachedBy(ctx context.Context, asked *Nodes, view View, host string) Options {
+func (o Options) ReachedBy(ctx context.Context, asked *Nodes, view clusternodes.View, host string) Options {
 	all := view.Servers()
 	hosts := asked.Reader(0).Hosts(ctx, all, host, o.Reach)
 	if hosts == endpoint.Addresses {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
 
@@ -19,7 +20,7 @@ type DflyConfig struct {
 
 // DflyReplica is a replica in a pushed configuration.
 type DflyReplica struct {
-	Replica
+	clusternodes.Replica
 	Health string // HealthFail, HealthLoading, HealthHidden, or "" for online
 }
 

@@ -3,6 +3,7 @@ package nodes
 import (
 	"testing"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
 
@@ -23,8 +24,8 @@ func TestPushedConfig(t *testing.T) {
 	got, err = DflyConfig{
 		Topology: topology,
 		Replicas: []DflyReplica{
-			{Replica: Replica{Node: slot.Node{ID: "r", Host: "h", Port: 8}, Of: "a"}},
-			{Replica: Replica{Node: slot.Node{ID: "s", Host: "h", Port: 9}, Of: "a"}, Health: HealthFail},
+			{Replica: clusternodes.Replica{Node: slot.Node{ID: "r", Host: "h", Port: 8}, Of: "a"}},
+			{Replica: clusternodes.Replica{Node: slot.Node{ID: "s", Host: "h", Port: 9}, Of: "a"}, Health: HealthFail},
 		},
 		Migrations: []DflyMigration{{From: 0, To: 2, Ranges: []slot.Range{{First: 5, Last: 7}}, Port: 9}},
 	}.JSON(slot.DefaultCount)

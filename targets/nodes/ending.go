@@ -3,13 +3,14 @@ package nodes
 import (
 	"slices"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
 
 // side is what one of the two primaries of a move says of the slot.
 type side struct {
 	node int // its index
-	view View
+	view clusternodes.View
 	keys int64 // in all databases; a side whose keys are unknown does not exist
 
 	shard []string // ids of the servers that it has replaced, or that could replace it

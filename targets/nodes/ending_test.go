@@ -18,9 +18,9 @@ type knowledge struct {
 }
 
 func (k knowledge) side(self, peer string, epoch uint64) side {
-	view := View{Myself: self, Open: map[slot.Slot]string{}, Statuses: map[string]clusternodes.Status{self: {Epoch: epoch}}}
+	view := clusternodes.View{Myself: self, Open: map[slot.Slot]string{}, Statuses: map[string]clusternodes.Status{self: {Epoch: epoch}}}
 	for _, id := range []string{"a", "b"} {
-		p := Primary{Node: slot.Node{ID: id}}
+		p := clusternodes.Primary{Node: slot.Node{ID: id}}
 		if id == k.owner {
 			p.Owned = []slot.Range{{First: 7, Last: 7}}
 		}
@@ -109,10 +109,10 @@ func TestThirdNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := thirdNode(7, side{view: view}, side{view: View{Myself: "b"}}); got != row.want {
+		if got := thirdNode(7, side{view: view}, side{view: clusternodes.View{Myself: "b"}}); got != row.want {
 			t.Errorf("open %q, c is %s: %q, want %q", row.open, row.third, got, row.want)
 		}
-		if got := thirdNode(7, side{view: view}, side{view: View{Myself: "b"}, shard: []string{"c"}}); got != "" {
+		if got := thirdNode(7, side{view: view}, side{view: clusternodes.View{Myself: "b"}, shard: []string{"c"}}); got != "" {
 			t.Errorf("open %q, c is %s, and was in the shard of b: %q, want none", row.open, row.third, got)
 		}
 	}
@@ -140,15 +140,15 @@ func TestPrimaryFor(t *testing.T) {
 		{map[string]string{"a": "r"}, ""},
 		{map[string]string{"a": "r", "r": "a"}, ""},
 	} {
-		view, err := primaryFor("a", known.mates("a"), func(id string) (View, error) {
+		view, err := primaryFor("a", known.mates("a"), func(id string) (clusternodes.View, error) {
 			of, answers := row.follows[id]
 			switch {
 			case !answers:
-				return View{}, errors.New("silent")
+				return clusternodes.View{}, errors.New("silent")
 			case of != "":
-				return View{Myself: id, Replicas: []Replica{{Node: slot.Node{ID: id}, Of: of}}}, nil
+				return clusternodes.View{Myself: id, Replicas: []clusternodes.Replica{{Node: slot.Node{ID: id}, Of: of}}}, nil
 			}
-			return View{Myself: id}, nil
+			return clusternodes.View{Myself: id}, nil
 		})
 		if view.Myself != row.want || (err == nil) != (row.want != "") || err != nil && retryTimeout(err) != replacementLimit {
 			t.Errorf("%v: got %q, %v; want %q", row.follows, view.Myself, err, row.want)

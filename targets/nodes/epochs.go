@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/targets"
 )
 
@@ -19,7 +20,7 @@ import (
 // not share its epoch, and the destination must know the highest, or it would choose that too.
 func awaitEpochs(ctx context.Context, nodes []node, move targets.Move) error {
 	return settle(ctx, busLimit, func(ctx context.Context) error {
-		views, err := fanout.Map(ctx, nodes, fanout.NoTimeout, func(ctx context.Context, i int, n node) (View, error) {
+		views, err := fanout.Map(ctx, nodes, fanout.NoTimeout, func(ctx context.Context, i int, n node) (clusternodes.View, error) {
 			if i == move.From || i == move.To {
 				return n.view(ctx)
 			}
@@ -33,9 +34,9 @@ func awaitEpochs(ctx context.Context, nodes []node, move targets.Move) error {
 }
 
 // viewIfPrimaryAnswers returns the view of a node that takes no part in a move, or an empty one.
-func (n node) viewIfPrimaryAnswers(ctx context.Context) View {
+func (n node) viewIfPrimaryAnswers(ctx context.Context) clusternodes.View {
 	if n.passive || n.gone {
-		return View{}
+		return clusternodes.View{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, silentAfter)
 	defer cancel()
@@ -44,7 +45,7 @@ func (n node) viewIfPrimaryAnswers(ctx context.Context) View {
 }
 
 // checkEpochs returns an error unless the nodes' own views show what awaitEpochs waits for.
-func checkEpochs(nodes []node, views []View, move targets.Move) error {
+func checkEpochs(nodes []node, views []clusternodes.View, move targets.Move) error {
 	from, to := nodes[move.From], nodes[move.To]
 	source, destination := views[move.From], views[move.To]
 	var highestKnown uint64

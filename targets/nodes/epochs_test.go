@@ -20,7 +20,7 @@ func namedNodes() (all []node) {
 
 // viewOfPrimaries returns the view of one of namedNodes. Each node is given as its epoch, followed
 // by its slots. A "?" before the epoch says that it does not answer pings.
-func viewOfPrimaries(t *testing.T, myself int, primaries [3]string) View {
+func viewOfPrimaries(t *testing.T, myself int, primaries [3]string) clusternodes.View {
 	t.Helper()
 	var text strings.Builder
 	for i, n := range namedNodes() {
@@ -55,7 +55,7 @@ func TestDestinationWaitsForTheEpochs(t *testing.T) {
 		"that third is cut off":       {[3][3]string{{"1", "2", "?3"}, {"1", "2", "?3"}, {"1", "2", "4"}}, ""},
 		"a third has a new lower one": {[3][3]string{{"9", "2", "3"}, {"9", "2", "3"}, {"9", "2", "4"}}, ""},
 	} {
-		var views []View
+		var views []clusternodes.View
 		for i, known := range c.known {
 			views = append(views, viewOfPrimaries(t, i, known))
 		}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // A value may need far more memory at its destination than at its source, because
@@ -41,7 +41,7 @@ func (g growth) factor() float64 {
 }
 
 // checkRoom returns errNoRoom if a node cannot take keys of the given size.
-func checkRoom(n targets.NodeStats, bytes int64, g growth) error {
+func checkRoom(n serverinfo.Stats, bytes int64, g growth) error {
 	r := memoryfit.Of(n)
 	need := float64(bytes) * g.factor()
 	if !r.NeedsBudget() || need <= r.Spendable() {

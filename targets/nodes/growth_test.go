@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/memoryfit"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 func TestCheckRoom(t *testing.T) {
@@ -25,7 +25,7 @@ func TestCheckRoom(t *testing.T) {
 		"noeviction":       {10 * mb, "noeviction", tenfold, true},
 		"no limit":         {0, "allkeys-lru", tenfold, true},
 	} {
-		err := checkRoom(targets.NodeStats{LimitBytes: c.limit, UsedBytes: 4 * mb, Policy: c.policy}, mb, c.growth)
+		err := checkRoom(serverinfo.Stats{LimitBytes: c.limit, UsedBytes: 4 * mb, Policy: c.policy}, mb, c.growth)
 		if errors.Is(err, errNoRoom) == c.fits {
 			t.Errorf("%s: got %v, want fits = %v", name, err, c.fits)
 		}
@@ -34,7 +34,7 @@ func TestCheckRoom(t *testing.T) {
 
 func TestSurelyFitting(t *testing.T) {
 	for left, want := range map[float64]int{-1: 1, 0: 1, 200 * worstGrowth: 2, 1000 * worstGrowth: 3, 1 << 30: 4} {
-		in := intake{now: targets.NodeStats{LimitBytes: 1 << 40}, budget: memoryfit.Budget{Growth: worstGrowth}}
+		in := intake{now: serverinfo.Stats{LimitBytes: 1 << 40}, budget: memoryfit.Budget{Growth: worstGrowth}}
 		in.budget.Renew(memoryfit.Of(in.now), memoryfit.Of(in.now).Spendable()-left)
 		if got := in.fitting([]int64{100, 100, 100, 0}); got != want {
 			t.Errorf("room %v: got %d keys, want %d", left, got, want)

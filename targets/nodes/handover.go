@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -66,7 +67,7 @@ func (m *mover) handOver(ctx context.Context, moving []*movingSlot) (failed int,
 
 // pairState is what the two nodes of some moves say just before a handover.
 type pairState struct {
-	source, destination View
+	source, destination clusternodes.View
 	left                []int64 // the keys that the source still has in each slot
 }
 
@@ -80,10 +81,10 @@ func (m *mover) examinePair(ctx context.Context, moves []targets.Move) (now pair
 }
 
 // countAndView is like count, and also returns the node's view from after the count.
-func (m *mover) countAndView(ctx context.Context, n node, moves []targets.Move) ([]int64, View, error) {
+func (m *mover) countAndView(ctx context.Context, n node, moves []targets.Move) ([]int64, clusternodes.View, error) {
 	now, err := m.inventory(ctx, n, moves, []any{"CLUSTER", "NODES"})
 	if err != nil {
-		return nil, View{}, err
+		return nil, clusternodes.View{}, err
 	}
 	view, err := n.viewIn(now.later[0])
 	return now.keys, view, err
@@ -193,7 +194,7 @@ func (m *mover) release(ctx context.Context, moves []targets.Move) (undo func(),
 }
 
 // giveUpLast makes a node and its replicas give up the node's last slots.
-func (m *mover) giveUpLast(ctx context.Context, from node, view View, moves []targets.Move) (undo func(), err error) {
+func (m *mover) giveUpLast(ctx context.Context, from node, view clusternodes.View, moves []targets.Move) (undo func(), err error) {
 	withSlots := func(subcommand string) []any {
 		return append([]any{"CLUSTER", subcommand}, lists.Map(moves, func(move targets.Move) any { return int(move.Slot) })...)
 	}
@@ -209,7 +210,7 @@ func (m *mover) giveUpLast(ctx context.Context, from node, view View, moves []ta
 }
 
 // areLast reports whether the slots of moves are the only ones of the node that returned view.
-func areLast(view View, moves []targets.Move) bool {
+func areLast(view clusternodes.View, moves []targets.Move) bool {
 	own, _ := view.Primary(view.Myself)
 	return slices.Equal(own.Owned, slot.Ranges(Batch{Moves: moves}.slots()))
 }

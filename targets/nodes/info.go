@@ -13,28 +13,25 @@ import (
 	"slotbench/targets"
 )
 
-// Info holds the fields of INFO by name.
-type Info = serverinfo.Info
-
 // Info returns the given sections of a node's INFO, or the default sections.
-func (n *Nodes) Info(ctx context.Context, i int, sections ...string) (Info, error) {
+func (n *Nodes) Info(ctx context.Context, i int, sections ...string) (serverinfo.Info, error) {
 	return n.node(i).info(ctx, sections...)
 }
 
 // AnyInfo is like Info for the first node that answers.
-func (n *Nodes) AnyInfo(ctx context.Context, sections ...string) (Info, error) {
-	return askAny(ctx, n.all(), func(ctx context.Context, asked node) (Info, error) { return asked.info(ctx, sections...) })
+func (n *Nodes) AnyInfo(ctx context.Context, sections ...string) (serverinfo.Info, error) {
+	return askAny(ctx, n.all(), func(ctx context.Context, asked node) (serverinfo.Info, error) { return asked.info(ctx, sections...) })
 }
 
-func (n node) info(ctx context.Context, sections ...string) (Info, error) {
+func (n node) info(ctx context.Context, sections ...string) (serverinfo.Info, error) {
 	if n.unseen {
-		return Info{}, nil
+		return serverinfo.Info{}, nil
 	}
 	return n.reader().Info(ctx, sections...)
 }
 
 // ClusterInfo returns the fields of a node's CLUSTER INFO.
-func (n *Nodes) ClusterInfo(ctx context.Context, i int) (Info, error) {
+func (n *Nodes) ClusterInfo(ctx context.Context, i int) (serverinfo.Info, error) {
 	return n.Reader(i).ClusterInfo(ctx)
 }
 

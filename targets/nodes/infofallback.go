@@ -18,7 +18,7 @@ import (
 
 // addMemory adds the fields about the memory limit that a node's INFO lacks, if
 // CONFIG GET or MEMORY STATS has them. The others stay unknown.
-func (n node) addMemory(ctx context.Context, info Info) {
+func (n node) addMemory(ctx context.Context, info serverinfo.Info) {
 	if n.unseen {
 		return
 	}
@@ -49,7 +49,7 @@ func (n node) addMemory(ctx context.Context, info Info) {
 }
 
 // InCluster reports whether the node that sent info is part of a cluster.
-func (n *Nodes) InCluster(ctx context.Context, i int, info Info) known.Value[bool] {
+func (n *Nodes) InCluster(ctx context.Context, i int, info serverinfo.Info) known.Value[bool] {
 	if enabled, err := info.Number("cluster_enabled").Get(); err == nil {
 		return known.Is(enabled == 1)
 	}
@@ -69,7 +69,7 @@ func (n *Nodes) InCluster(ctx context.Context, i int, info Info) known.Value[boo
 }
 
 // IsPrimary reports whether the node that sent info is a primary.
-func (n *Nodes) IsPrimary(ctx context.Context, i int, info Info) known.Value[bool] {
+func (n *Nodes) IsPrimary(ctx context.Context, i int, info serverinfo.Info) known.Value[bool] {
 	if is, err := info.IsPrimary().Get(); err == nil {
 		return known.Is(is)
 	}

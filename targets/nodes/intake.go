@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
@@ -36,7 +37,7 @@ type intake struct {
 	// charged, but other lanes send at the same time.
 	roomy bool
 
-	now      targets.NodeStats // at the last look
+	now      serverinfo.Stats // at the last look
 	looked   time.Time
 	budget   memoryfit.Budget
 	evicted  int64 // since the first look

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"slotbench/internal/redis/clusternodes"
 )
 
 // CheckJoined returns an error while a node is joining the cluster: until the primaries
@@ -20,12 +22,12 @@ func (n *Nodes) CheckJoined(ctx context.Context) error {
 			return fmt.Errorf("%s is still in a handshake with a new node", n.Name(first.Myself))
 		}
 	}
-	if !slices.ContainsFunc(first.Primaries, func(p Primary) bool { return len(p.Owned) == 0 }) {
+	if !slices.ContainsFunc(first.Primaries, func(p clusternodes.Primary) bool { return len(p.Owned) == 0 }) {
 		return nil
 	}
 	n.topologyFrom(first)
 	views, _ := n.viewsOf(ctx, first.Servers()) // later checks report servers that do not answer
-	views = slices.DeleteFunc(views, func(v View) bool { return v.Myself == "" })
+	views = slices.DeleteFunc(views, func(v clusternodes.View) bool { return v.Myself == "" })
 	for _, own := range views {
 		for _, other := range views {
 			if !other.IsReplica() && !knowsRole(other, own) {
@@ -42,7 +44,7 @@ func (n *Nodes) CheckJoined(ctx context.Context) error {
 }
 
 // knowsRole reports whether a view lists a server in the role that the server's own view gives it.
-func knowsRole(view, own View) bool {
+func knowsRole(view, own clusternodes.View) bool {
 	_, asPrimary := view.Primary(own.Myself)
 	_, asReplica := view.Replica(own.Myself)
 	if own.IsReplica() {

@@ -95,7 +95,7 @@ func (g *busGuard) clearMarks(ctx context.Context, b *bus, pair Batch, moves []t
 	switch {
 	case len(view.Primaries) > 2:
 		return nil, g.misleadDestination(ctx, b, pair.Moves[0])
-	case slices.ContainsFunc(view.Replicas, func(r Replica) bool { return r.Of == source.ID }):
+	case slices.ContainsFunc(view.Replicas, func(r clusternodes.Replica) bool { return r.Of == source.ID }):
 		return nil, errMarksStay
 	}
 	return g.omitSlot(ctx, b, view, own)
@@ -160,7 +160,7 @@ func settledThird(b *bus, source, destination *busServer) (lowest *busServer) {
 
 // omitSlot makes a source broadcast all of its slots but one, which it returns. A marked slot
 // that moves is unserved for a moment (mover.release), so one that stays is omitted if possible.
-func (g *busGuard) omitSlot(ctx context.Context, b *bus, view View, moves []targets.Move) ([]slot.Range, error) {
+func (g *busGuard) omitSlot(ctx context.Context, b *bus, view clusternodes.View, moves []targets.Move) ([]slot.Range, error) {
 	source, destination := b.server(g.nodes[moves[0].From].ID), b.server(g.nodes[moves[0].To].ID)
 	omitted, found := idleSlot(view, moves, source.shardChannelSlots(ctx))
 	if !found {
@@ -182,7 +182,7 @@ func (g *busGuard) omitSlot(ctx context.Context, b *bus, view View, moves []targ
 
 // idleSlot returns a closed slot of a source that does not move and has no subscribers. It takes the
 // highest, since tools move the lowest first.
-func idleSlot(source View, moves []targets.Move, subscribed map[slot.Slot]bool) (_ slot.Slot, found bool) {
+func idleSlot(source clusternodes.View, moves []targets.Move, subscribed map[slot.Slot]bool) (_ slot.Slot, found bool) {
 	var moving [slot.DefaultCount]bool
 	for _, move := range moves {
 		moving[move.Slot] = true

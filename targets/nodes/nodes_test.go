@@ -44,7 +44,7 @@ func TestSettled(t *testing.T) {
 func TestNodesKeepTheirIndexes(t *testing.T) {
 	n := New(Options{Cluster: true}, []slot.Node{{Host: "127.0.0.1", Port: 2}, {ID: idB, Host: "127.0.0.1", Port: 1}})
 	defer n.Close()
-	view := View{Primaries: []Primary{
+	view := clusternodes.View{Primaries: []clusternodes.Primary{
 		{Node: slot.Node{ID: idC, Host: "127.0.0.1", Port: 3}, Owned: []slot.Range{{First: 20, Last: 29}}},
 		{Node: slot.Node{ID: idB, Host: "10.0.0.1", Port: 1}, Owned: []slot.Range{{First: 10, Last: 19}}},
 		{Node: slot.Node{ID: idA, Host: "127.0.0.1", Port: 2}, Owned: []slot.Range{{First: 0, Last: 9}}},
@@ -112,13 +112,13 @@ func TestIsServer(t *testing.T) {
 		{name, "100", 10 * time.Second, false},
 		{name, "", 0, false},
 	} {
-		info := Info{"executable": c.executable, "uptime_in_seconds": c.uptime}
+		info := serverinfo.Info{"executable": c.executable, "uptime_in_seconds": c.uptime}
 		if got := isServer(os.Getpid(), info, created.Add(c.age)); got != c.want {
 			t.Errorf("%+v: isServer = %v", c, got)
 		}
 	}
 	n := node{Node: slot.Node{Host: "192.0.2.1", Port: 1}}
-	if new(processFinder).find(t.Context(), n, Info{"process_id": strconv.Itoa(os.Getpid())}) != 0 {
+	if new(processFinder).find(t.Context(), n, serverinfo.Info{"process_id": strconv.Itoa(os.Getpid())}) != 0 {
 		t.Error("got a local process for a remote node")
 	}
 }

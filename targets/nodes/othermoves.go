@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -25,7 +26,7 @@ var errTaken = errors.New("another tool is moving the slot")
 // open towards the node with the given id. If the id is "", the slots must not
 // be open. If a slot fails the check, checkUnmoved returns its index and an
 // error.
-func checkUnmoved(from node, view View, moves []targets.Move, towards string) (failed int, err error) {
+func checkUnmoved(from node, view clusternodes.View, moves []targets.Move, towards string) (failed int, err error) {
 	if view.IsReplica() {
 		return 0, fmt.Errorf("%s has become a replica", from.Addr())
 	}
@@ -78,10 +79,10 @@ func (m *mover) awaitOthers(ctx context.Context, moves []targets.Move) {
 
 // seesNoOthers reports whether the views of a move's two nodes, and the earlier ones, show no other tool
 // at work. seen holds the time at which each foreign slot was first found open, and gains the new ones.
-func (m *mover) seesNoOthers(move targets.Move, source, destination View, seen map[openSlot]time.Time) bool {
+func (m *mover) seesNoOthers(move targets.Move, source, destination clusternodes.View, seen map[openSlot]time.Time) bool {
 	openNow := false
 	now := shares{from: move.From, to: move.To}
-	for side, view := range []View{source, destination} {
+	for side, view := range []clusternodes.View{source, destination} {
 		own, _ := view.Primary(view.Myself)
 		now.owned[side] = own.Owned
 		for s, peer := range view.Open {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -145,7 +146,7 @@ func TestRoomIsAmpleOnlyFarFromTheLimit(t *testing.T) {
 		limit, sent int64
 		want        bool
 	}{{100 << 20, 0, true}, {100 << 20, 1 << 20, false}, {60 << 20, 0, false}} {
-		in := intake{all: &Nodes{}, now: targets.NodeStats{LimitBytes: c.limit}, looked: time.Now().Add(time.Hour), budget: memoryfit.Budget{Growth: worstGrowth}}
+		in := intake{all: &Nodes{}, now: serverinfo.Stats{LimitBytes: c.limit}, looked: time.Now().Add(time.Hour), budget: memoryfit.Budget{Growth: worstGrowth}}
 		in.budget.Renew(memoryfit.Of(in.now), 0)
 		if err := in.admit(c.sent); err != nil || in.isAmple() != c.want {
 			t.Errorf("%+v: got %t, %v", c, in.isAmple(), err)
@@ -210,7 +211,7 @@ func TestGroupsSuitNodesThatHoldSetSlot(t *testing.T) {
 }
 
 func TestRoomMustSufficeForAllLanes(t *testing.T) {
-	in := intake{now: targets.NodeStats{LimitBytes: 150 << 20}}
+	in := intake{now: serverinfo.Stats{LimitBytes: 150 << 20}}
 	if one, three := in.surelyTakes(1<<20, 1), in.surelyTakes(1<<20, 3); !one || three {
 		t.Errorf("a megabyte fits from one lane: %t, from three: %t", one, three)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 )
 
@@ -40,7 +41,7 @@ func (n *Nodes) CheckPersistence(ctx context.Context, i int) error {
 
 // CheckSaves is like CheckPersistence for a primary alone, whose INFO the caller has
 // just read. It sends nothing if that INFO reports no failure.
-func (n *Nodes) CheckSaves(ctx context.Context, i int, info Info) error {
+func (n *Nodes) CheckSaves(ctx context.Context, i int, info serverinfo.Info) error {
 	asked := n.node(i)
 	status, err := asked.diskFault(ctx, info)
 	if status == "" {
@@ -52,10 +53,10 @@ func (n *Nodes) CheckSaves(ctx context.Context, i int, info Info) error {
 const diskAdvice = "see its log, and try again when INFO persistence reports ok"
 
 // statusInfo returns a node's INFO, which is empty if the node refuses the command.
-func (n node) statusInfo(ctx context.Context) (Info, error) {
+func (n node) statusInfo(ctx context.Context) (serverinfo.Info, error) {
 	info, err := n.info(ctx)
 	if IsErrorReply(err) {
-		return Info{}, nil
+		return serverinfo.Info{}, nil
 	}
 	return info, err
 }
@@ -70,7 +71,7 @@ const (
 //
 // A failed save stops writes only under some settings. PING gets MISCONF exactly
 // when a write would, so it decides, also where INFO hides the status.
-func (n node) diskFault(ctx context.Context, info Info) (status string, err error) {
+func (n node) diskFault(ctx context.Context, info serverinfo.Info) (status string, err error) {
 	if info[rdbStatus] == "ok" && info[aofStatus] == "ok" {
 		return "", nil
 	}
@@ -106,7 +107,7 @@ func (n node) ignoresFailedSaves(ctx context.Context) bool {
 
 // checkReplicasSave returns an error if a write to a primary would abort one of its
 // replicas. It ignores replicas that do not answer: other checks report them.
-func (n *Nodes) checkReplicasSave(ctx context.Context, i int, info Info) error {
+func (n *Nodes) checkReplicasSave(ctx context.Context, i int, info serverinfo.Info) error {
 	if last, checked := n.replicasChecked.Load(i); checked && time.Since(last.(time.Time)) < replicaCheckEvery {
 		return nil
 	}
@@ -128,7 +129,7 @@ func (n *Nodes) checkReplicasSave(ctx context.Context, i int, info Info) error {
 }
 
 // replicasOf returns the replicas of the primary that has returned an INFO.
-func (n *Nodes) replicasOf(ctx context.Context, i int, info Info) (replicas []slot.Node) {
+func (n *Nodes) replicasOf(ctx context.Context, i int, info serverinfo.Info) (replicas []slot.Node) {
 	if !n.options.Cluster || info["connected_slaves"] == "0" {
 		return info.Replicas()
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/host"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 )
 
@@ -34,7 +35,7 @@ type processFinder struct {
 
 // find returns the process id of the node that sent info, or 0 if it is not on this
 // machine, or cannot be told from others.
-func (f *processFinder) find(ctx context.Context, n node, info Info) int {
+func (f *processFinder) find(ctx context.Context, n node, info serverinfo.Info) int {
 	if n.pid != 0 {
 		return ifRunning(n.pid)
 	}
@@ -58,7 +59,7 @@ func (f *processFinder) find(ctx context.Context, n node, info Info) int {
 
 // search returns the id of the one process that can be a node, or 0. The proof is that it
 // holds our connection. If the node does not describe that, name and age must do.
-func (f *processFinder) search(ctx context.Context, n node, info Info, reported int) (int, error) {
+func (f *processFinder) search(ctx context.Context, n node, info serverinfo.Info, reported int) (int, error) {
 	var named, sameAge []int // a container's script may have run long before it became the server
 	for _, pid := range append(f.inContainers(reported, info), reported) {
 		switch {
@@ -94,7 +95,7 @@ func (f *processFinder) search(ctx context.Context, n node, info Info, reported 
 
 // replicas returns the processes on this machine that hold the other end of a node's
 // replication links. It does not connect to them: the user has not named them.
-func (f *processFinder) replicas(ctx context.Context, n node, info Info) (pids []int) {
+func (f *processFinder) replicas(ctx context.Context, n node, info serverinfo.Info) (pids []int) {
 	listed := info.Replicas()
 	if n.pid != 0 || len(listed) == 0 { // launched replicas share the limits of their primary
 		return nil
@@ -125,7 +126,7 @@ func (f *processFinder) replicas(ctx context.Context, n node, info Info) (pids [
 
 // inContainers returns the processes that have an id in their containers. It lists all
 // processes again only for a server that may have started since the last time.
-func (f *processFinder) inContainers(id int, info Info) []int {
+func (f *processFinder) inContainers(id int, info serverinfo.Info) []int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if time.Since(f.listed).Seconds() >= float64(info.Int("uptime_in_seconds")-1) {
@@ -161,13 +162,13 @@ func ifRunning(pid int) int {
 }
 
 // hasName reports whether a process runs the program that info names, if it names one.
-func hasName(pid int, info Info) bool {
+func hasName(pid int, info serverinfo.Info) bool {
 	name, _, ok := host.Local().Program(pid)
 	return ok && (info["executable"] == "" || filepath.Base(info["executable"]) == name)
 }
 
 // isServer reports whether a process has the name and the age of the server that sent info.
-func isServer(pid int, info Info, now time.Time) bool {
+func isServer(pid int, info serverinfo.Info, now time.Time) bool {
 	_, began, ok := host.Local().Program(pid)
 	uptime := time.Duration(info.Int("uptime_in_seconds")) * time.Second
 	return ok && uptime >= 0 && (now.Sub(began)-uptime).Abs() <= uptimeTolerance && hasName(pid, info)

@@ -17,7 +17,7 @@ import (
 // A process of the right name and age is not enough, and the wrong age is no obstacle.
 func TestSearchAsksWhoHoldsTheConnection(t *testing.T) {
 	testkit.Linux(t, "it shows the connections of a process")
-	start := func() (node, Info) {
+	start := func() (node, serverinfo.Info) {
 		addr := netip.MustParseAddrPort(peer.Start(t))
 		n := New(Options{}, []slot.Node{{Host: addr.Addr().String(), Port: int(addr.Port())}})
 		t.Cleanup(func() { _ = n.Close() })

@@ -6,16 +6,18 @@ import (
 
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 )
 
 // Member is a server's own account of its role.
 type Member struct {
-	Replica        // Of is set only for a replica in a cluster
-	RunID   string // changes with each start; "": the server does not tell
-	Primary bool
-	Up      bool // it has its data, and a replica follows its primary's changes
-	Syncing bool // it is receiving or loading that data
+	clusternodes.Replica        // Of is set only for a replica in a cluster
+	RunID                string // changes with each start; "": the server does not tell
+	Primary              bool
+	Up                   bool // it has its data, and a replica follows its primary's changes
+	Syncing              bool // it is receiving or loading that data
 
 	// ReplicationID tells apart primaries without a RunID, as those of Dragonfly. A replica
 	// has none here, since it reports that of its primary.
@@ -72,12 +74,12 @@ type RollCaller interface {
 func (n *Nodes) RollCall(ctx context.Context, also ...slot.Node) []Member {
 	servers := n.replicas(ctx)
 	for _, node := range slices.Concat(lists.Where(n.List(), func(node slot.Node) bool { return !node.Away }), also) {
-		if !slices.ContainsFunc(servers, func(r Replica) bool { return r.Addr() == node.Addr() }) {
-			servers = append(servers, Replica{Node: node})
+		if !slices.ContainsFunc(servers, func(r clusternodes.Replica) bool { return r.Addr() == node.Addr() }) {
+			servers = append(servers, clusternodes.Replica{Node: node})
 		}
 	}
 	members := make([]Member, len(servers))
-	_ = fanout.Each(ctx, servers, fanout.NoTimeout, func(ctx context.Context, i int, server Replica) error {
+	_ = fanout.Each(ctx, servers, fanout.NoTimeout, func(ctx context.Context, i int, server clusternodes.Replica) error {
 		one := n.Beside(server.Node)
 		defer one.Close()
 		switch info, err := one.Info(ctx, 0); {
@@ -92,7 +94,7 @@ func (n *Nodes) RollCall(ctx context.Context, also ...slot.Node) []Member {
 }
 
 // memberOf returns what a server's INFO says of it. If that hides its role, the cluster's list holds.
-func memberOf(server Replica, info Info) Member {
+func memberOf(server clusternodes.Replica, info serverinfo.Info) Member {
 	m := Member{Replica: server, RunID: info["run_id"], Primary: server.Of == ""}
 	if primary, err := info.IsPrimary().Get(); err == nil {
 		m.Primary = primary
@@ -106,11 +108,11 @@ func memberOf(server Replica, info Info) Member {
 }
 
 // replicas returns those of the cluster or of the single server, or none if no node tells them.
-func (n *Nodes) replicas(ctx context.Context) []Replica {
+func (n *Nodes) replicas(ctx context.Context) []clusternodes.Replica {
 	if n.options.Cluster {
 		view, _ := n.FirstView(ctx)
 		return view.Replicas
 	}
 	info, _ := n.Info(ctx, n.Alone())
-	return lists.Map(info.Replicas(), func(node slot.Node) Replica { return Replica{Node: node} })
+	return lists.Map(info.Replicas(), func(node slot.Node) clusternodes.Replica { return clusternodes.Replica{Node: node} })
 }

@@ -7,12 +7,13 @@ import (
 
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets"
 )
 
 // Recognize finds the product, the managed service and the role of the first node, which has sent
 // info. Call it before the Nodes are shared.
-func (n *Nodes) Recognize(ctx context.Context, info Info, inCluster bool) {
+func (n *Nodes) Recognize(ctx context.Context, info serverinfo.Info, inCluster bool) {
 	n.options.Service = product.ServiceOf(info, n.node(0).Host)
 	n.options.Product = info.Traits()
 	if inCluster || (n.options.Front != nil && n.options.Front.KeysOnly) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -33,7 +34,7 @@ func (s *shards) note(server slot.Node, of string) {
 }
 
 // learn records the servers of a view.
-func (s *shards) learn(view View) {
+func (s *shards) learn(view clusternodes.View) {
 	for _, primary := range slices.Concat(view.Failed, view.Primaries) {
 		s.note(primary.Node, "")
 	}
@@ -99,10 +100,10 @@ func (n *Nodes) Name(id string) string {
 const silentAfter = 3 * time.Second
 
 // viewOf asks the server with an id for its view, whether it is a primary or not.
-func (n *Nodes) viewOf(ctx context.Context, id string) (View, error) {
+func (n *Nodes) viewOf(ctx context.Context, id string) (clusternodes.View, error) {
 	at, _, seen := n.server(id)
 	if !seen {
-		return View{}, fmt.Errorf("the cluster has no node %s", id)
+		return clusternodes.View{}, fmt.Errorf("the cluster has no node %s", id)
 	}
 	ctx, cancel := context.WithTimeout(ctx, silentAfter)
 	defer cancel()
@@ -113,10 +114,10 @@ func (n *Nodes) viewOf(ctx context.Context, id string) (View, error) {
 	}
 	view, err := asked.View(ctx, i)
 	if err != nil {
-		return View{}, err
+		return clusternodes.View{}, err
 	}
 	if view.Myself != id {
-		return View{}, fmt.Errorf("node %s was reset, or another server has its address now", at.Addr())
+		return clusternodes.View{}, fmt.Errorf("node %s was reset, or another server has its address now", at.Addr())
 	}
 	n.remember(view)
 	return view, nil
@@ -137,32 +138,32 @@ func (n *Nodes) KnownReplicas() (replicas []slot.Node) {
 
 // anyPrimaryView is FirstView, but goes on to the replicas, one of which may have been
 // promoted. In a cluster of one shard, nobody else can tell.
-func (n *Nodes) anyPrimaryView(ctx context.Context) (View, error) {
+func (n *Nodes) anyPrimaryView(ctx context.Context) (clusternodes.View, error) {
 	servers := slices.Clone(n.all())
 	for _, replica := range n.KnownReplicas() {
 		servers = append(servers, node{Node: replica})
 	}
-	return anyMemberView(ctx, servers, func(ctx context.Context, asked node) (View, error) {
+	return anyMemberView(ctx, servers, func(ctx context.Context, asked node) (clusternodes.View, error) {
 		if asked.client != nil {
 			return asked.view(ctx)
 		}
 		view, err := n.viewOf(ctx, asked.ID)
 		if own, _ := view.Primary(asked.ID); err == nil && len(own.Owned) == 0 {
-			return View{}, fmt.Errorf("replica %s has not taken over", asked.Addr())
+			return clusternodes.View{}, fmt.Errorf("replica %s has not taken over", asked.Addr())
 		}
 		return view, err
 	})
 }
 
 // remember records the servers of a view.
-func (n *Nodes) remember(view View) {
+func (n *Nodes) remember(view clusternodes.View) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.learn(view)
 }
 
 // learn does the work of remember. The caller holds n.mu.
-func (n *Nodes) learn(view View) {
+func (n *Nodes) learn(view clusternodes.View) {
 	n.shards.learn(view)
 	n.options.Roster.Learn(nodeidentity.MembersOf(view), view.Myself)
 }
@@ -185,7 +186,7 @@ func (e silentShard) Unwrap() error { return e.why }
 // primaryFor returns the view of the primary that now serves in the place of the
 // server with an id: that server, the primary that it follows, or the replica
 // that has replaced it.
-func primaryFor(id string, mates []string, ask func(id string) (View, error)) (View, error) {
+func primaryFor(id string, mates []string, ask func(id string) (clusternodes.View, error)) (clusternodes.View, error) {
 	view, err := ask(id)
 	if err == nil {
 		own, isReplica := view.Replica(id)
@@ -198,25 +199,25 @@ func primaryFor(id string, mates []string, ask func(id string) (View, error)) (V
 		if err == nil {
 			err = fmt.Errorf("node %s follows a node that is a replica too", own.Addr())
 		}
-		return View{}, silentShard{err, true}
+		return clusternodes.View{}, silentShard{err, true}
 	}
 	for _, mate := range mates {
 		if view, err := ask(mate); err == nil && !view.IsReplica() {
 			return view, nil
 		}
 	}
-	return View{}, silentShard{err, len(mates) > 0}
+	return clusternodes.View{}, silentShard{err, len(mates) > 0}
 }
 
 // presentPrimary works like primaryFor, and asks the servers.
-func (n *Nodes) presentPrimary(ctx context.Context, id string) (View, error) {
+func (n *Nodes) presentPrimary(ctx context.Context, id string) (clusternodes.View, error) {
 	_, mates, _ := n.server(id)
-	return primaryFor(id, mates, func(id string) (View, error) { return n.viewOf(ctx, id) })
+	return primaryFor(id, mates, func(id string) (clusternodes.View, error) { return n.viewOf(ctx, id) })
 }
 
 // enlist returns the index of the primary that returned a view. It adds the
 // primary to the list if it is new.
-func (n *Nodes) enlist(view View) int {
+func (n *Nodes) enlist(view clusternodes.View) int {
 	at, _, _ := n.server(view.Myself)
 	n.mu.Lock()
 	defer n.mu.Unlock()

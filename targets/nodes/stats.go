@@ -5,25 +5,25 @@ import (
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/redis/memoryfit"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // Stats returns the statistics of each node. If a node's process is on this
 // machine, CPU time and resident memory come from the operating system.
 // Otherwise they come from INFO.
-func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+func (n *Nodes) Stats(ctx context.Context) ([]serverinfo.Stats, error) {
 	all := n.all()
-	stats := make([]targets.NodeStats, len(all))
+	stats := make([]serverinfo.Stats, len(all))
 	for i, node := range all {
 		if node.gone {
-			stats[i] = Info{}.Stats(0)
+			stats[i] = serverinfo.Info{}.Stats(0)
 			stats[i].Addr = node.Addr()
 		}
 	}
 	err := eachOf(all, func(i int, node node) error {
 		info, err := node.info(ctx)
 		if err != nil && node.passive && (!n.options.Cluster || n.takeovers.Load() != nil) { // this server was replaced, perhaps because it died
-			stats[i] = Info{}.Stats(0)
+			stats[i] = serverinfo.Info{}.Stats(0)
 			stats[i].Addr, stats[i].Replica = node.Addr(), true
 			return nil
 		}
@@ -57,11 +57,11 @@ func (n *Nodes) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 
 // InfoStats returns the statistics that one node reports. Of the operating system's, it
 // has only the memory limit.
-func (n *Nodes) InfoStats(ctx context.Context, i int) (targets.NodeStats, error) {
+func (n *Nodes) InfoStats(ctx context.Context, i int) (serverinfo.Stats, error) {
 	asked := n.node(i)
 	info, err := asked.info(ctx)
 	if err != nil {
-		return Info{}.Stats(0), err
+		return serverinfo.Info{}.Stats(0), err
 	}
 	asked.addMemory(ctx, info)
 	stats := info.Stats(n.options.DB)
@@ -73,7 +73,7 @@ func (n *Nodes) InfoStats(ctx context.Context, i int) (targets.NodeStats, error)
 }
 
 // addProcess adds the id of a node's process, and the first memory limit that it or a replica reaches.
-func addProcess(stats *targets.NodeStats, pid int, info Info, replicas []int) {
+func addProcess(stats *serverinfo.Stats, pid int, info serverinfo.Info, replicas []int) {
 	stats.PID = pid
 	if !info.Traits().OnDisk {
 		memoryfit.ReadOS(host.Local(), stats.PID, stats, replicas...)

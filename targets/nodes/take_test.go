@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
@@ -48,7 +49,7 @@ func TestAGroupIsTakenWithOneBroadcast(t *testing.T) {
 	}
 }
 
-func ownView(t *testing.T, n *Nodes, i int) View {
+func ownView(t *testing.T, n *Nodes, i int) clusternodes.View {
 	t.Helper()
 	view, err := n.View(testkit.Context(t), i)
 	if err != nil {

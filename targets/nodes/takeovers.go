@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -21,7 +22,7 @@ const askReplicaLimit = time.Second
 // takeovers holds what is known about replicas that may take over unannounced.
 type takeovers struct {
 	mu   sync.Mutex
-	last View // the latest view, in case that no primary answers any more
+	last clusternodes.View // the latest view, in case that no primary answers any more
 	seen []targets.Switch
 }
 
@@ -43,7 +44,7 @@ func (n *Nodes) Takeovers() []targets.Switch {
 
 // currentView returns the view of the first node that answers, corrected by the
 // replicas if takeovers are followed.
-func (n *Nodes) currentView(ctx context.Context) (View, error) {
+func (n *Nodes) currentView(ctx context.Context) (clusternodes.View, error) {
 	t := n.takeovers.Load()
 	if t == nil {
 		return n.anyPrimaryView(ctx)
@@ -57,10 +58,10 @@ func (n *Nodes) currentView(ctx context.Context) (View, error) {
 	}
 	asking, cancel := context.WithTimeout(ctx, askReplicaLimit)
 	defer cancel()
-	theirs, _ := n.viewsOf(asking, lists.Map(view.Replicas, func(r Replica) slot.Node { return r.Node }))
+	theirs, _ := n.viewsOf(asking, lists.Map(view.Replicas, func(r clusternodes.Replica) slot.Node { return r.Node }))
 	now := promote(view, theirs)
 	if err != nil && len(now.Replicas) == len(view.Replicas) {
-		return View{}, err
+		return clusternodes.View{}, err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -76,13 +77,13 @@ func (n *Nodes) currentView(ctx context.Context) (View, error) {
 
 // promote returns a view in which each replica that calls itself the owner of
 // slots has replaced its primary. theirs holds the views of the replicas.
-func promote(view View, theirs []View) View {
+func promote(view clusternodes.View, theirs []clusternodes.View) clusternodes.View {
 	now := view
 	now.Primaries = slices.Clone(view.Primaries)
 	now.Replicas = nil
 	for i, replica := range view.Replicas {
 		itself, _ := theirs[i].Primary(replica.ID)
-		at := slices.IndexFunc(now.Primaries, func(p Primary) bool { return p.ID == replica.Of })
+		at := slices.IndexFunc(now.Primaries, func(p clusternodes.Primary) bool { return p.ID == replica.Of })
 		if len(itself.Owned) == 0 || at < 0 {
 			now.Replicas = append(now.Replicas, replica)
 			continue
@@ -94,7 +95,7 @@ func promote(view View, theirs []View) View {
 
 // switchesBetween returns the replicas of one view that have replaced their
 // primaries in a later view.
-func switchesBetween(before, now View) (all []targets.Switch) {
+func switchesBetween(before, now clusternodes.View) (all []targets.Switch) {
 	for _, replica := range before.Replicas {
 		old, had := before.Primary(replica.Of)
 		_, stays := now.Primary(replica.Of)

@@ -10,36 +10,29 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
 
-// The types in which a node describes its cluster.
-type (
-	// View is the state of the cluster that one of its nodes reports.
-	View = clusternodes.View
-	// Primary is a node that may own slots.
-	Primary = clusternodes.Primary
-	// Replica is a node that copies a primary.
-	Replica = clusternodes.Replica
-)
-
 // View asks a node for its view of the cluster.
-func (n *Nodes) View(ctx context.Context, i int) (View, error) {
+func (n *Nodes) View(ctx context.Context, i int) (clusternodes.View, error) {
 	return n.node(i).view(ctx)
 }
 
-func (n node) view(ctx context.Context) (View, error) { return n.reader().View(ctx, n.Host) }
+func (n node) view(ctx context.Context) (clusternodes.View, error) {
+	return n.reader().View(ctx, n.Host)
+}
 
 // viewIn returns the view in the node's reply to CLUSTER NODES.
-func (n node) viewIn(reply *redisclient.Reply) (View, error) {
-	var view View
+func (n node) viewIn(reply *redisclient.Reply) (clusternodes.View, error) {
+	var view clusternodes.View
 	text, err := reply.Text()
 	if err == nil {
 		view, err = clusternodes.ParseView(text, n.Host)
 	}
 	if err != nil {
-		return View{}, fmt.Errorf("node %s: CLUSTER NODES: %w", n.Addr(), err)
+		return clusternodes.View{}, fmt.Errorf("node %s: CLUSTER NODES: %w", n.Addr(), err)
 	}
 	return view, nil
 }
@@ -47,7 +40,7 @@ func (n node) viewIn(reply *redisclient.Reply) (View, error) {
 // OwnSlots returns the number of slots into which the cluster divides its keys.
 // Only the reference server can differ from the protocol's slot count.
 func (n *Nodes) OwnSlots(ctx context.Context) (slot.Count, error) {
-	info, err := askAny(ctx, n.all(), func(ctx context.Context, asked node) (Info, error) { return asked.reader().ClusterInfo(ctx) })
+	info, err := askAny(ctx, n.all(), func(ctx context.Context, asked node) (serverinfo.Info, error) { return asked.reader().ClusterInfo(ctx) })
 	if err != nil {
 		return 0, err
 	}
@@ -78,18 +71,18 @@ func (n *Nodes) Topology(ctx context.Context) (*slot.Topology, error) {
 }
 
 // FirstView returns the view of the first node that answers. It prefers one that knows of slots.
-func (n *Nodes) FirstView(ctx context.Context) (View, error) {
-	return anyMemberView(ctx, n.all(), func(ctx context.Context, asked node) (View, error) { return asked.view(ctx) })
+func (n *Nodes) FirstView(ctx context.Context) (clusternodes.View, error) {
+	return anyMemberView(ctx, n.all(), func(ctx context.Context, asked node) (clusternodes.View, error) { return asked.view(ctx) })
 }
 
 // anyMemberView is askAny for a view. It prefers one that knows of slots, since a node that was
 // removed from the cluster still answers.
-func anyMemberView(ctx context.Context, servers []node, ask func(context.Context, node) (View, error)) (View, error) {
+func anyMemberView(ctx context.Context, servers []node, ask func(context.Context, node) (clusternodes.View, error)) (clusternodes.View, error) {
 	first, err := askAny(ctx, servers, ask)
 	if err != nil || first.HasSlots() {
 		return first, err
 	}
-	member, err := askAny(ctx, servers, func(ctx context.Context, asked node) (View, error) {
+	member, err := askAny(ctx, servers, func(ctx context.Context, asked node) (clusternodes.View, error) {
 		view, err := ask(ctx, asked)
 		if err == nil && !view.HasSlots() {
 			err = errors.New("it knows no slots")
@@ -113,7 +106,7 @@ func (n *Nodes) TopologyOf(ctx context.Context, i int) (*slot.Topology, error) {
 
 // topologyFrom returns a topology with the nodes of the list and the slots of a
 // view.
-func (n *Nodes) topologyFrom(view View) *slot.Topology {
+func (n *Nodes) topologyFrom(view clusternodes.View) *slot.Topology {
 	n.mu.Lock()
 	n.learn(view)
 	index := make([]int, len(view.Primaries))
@@ -203,8 +196,8 @@ func (n *Nodes) Members(ctx context.Context) ([]targets.Member, error) {
 
 // viewsOf asks servers for their views of the cluster. For a server that does
 // not answer, the view's field Myself is empty.
-func (n *Nodes) viewsOf(ctx context.Context, servers []slot.Node) ([]View, []error) {
-	views, errs := make([]View, len(servers)), make([]error, len(servers))
+func (n *Nodes) viewsOf(ctx context.Context, servers []slot.Node) ([]clusternodes.View, []error) {
+	views, errs := make([]clusternodes.View, len(servers)), make([]error, len(servers))
 	_ = fanout.Each(ctx, servers, fanout.NoTimeout, func(ctx context.Context, i int, server slot.Node) error {
 		one := n.Beside(server)
 		defer one.Close()
@@ -216,7 +209,7 @@ func (n *Nodes) viewsOf(ctx context.Context, servers []slot.Node) ([]View, []err
 
 // member returns the role and slots that a server reports for itself in its
 // view of the cluster. The address is the one at which the server answered.
-func member(view View, at slot.Node) targets.Member {
+func member(view clusternodes.View, at slot.Node) targets.Member {
 	at.ID = view.Myself
 	primary, _ := view.Primary(at.ID)
 	replica, _ := view.Replica(at.ID)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 )
 
@@ -47,7 +48,7 @@ func (n *Nodes) Unserved(ctx context.Context, t *slot.Topology, wanted *[slot.De
 		if t.Owner(s) != slot.NoOwner || wanted != nil && !wanted[s] {
 			continue
 		}
-		at := slices.IndexFunc(view.Failed, func(p Primary) bool { return slot.Holds(p.Owned, s) })
+		at := slices.IndexFunc(view.Failed, func(p clusternodes.Primary) bool { return slot.Holds(p.Owned, s) })
 		if at < 0 {
 			at = len(view.Failed)
 		}
@@ -72,7 +73,7 @@ func (n *Nodes) Unserved(ctx context.Context, t *slot.Topology, wanted *[slot.De
 }
 
 // firstPrimaryView returns the view of the first primary that answers.
-func (n *Nodes) firstPrimaryView(ctx context.Context, t *slot.Topology) (view View, err error) {
+func (n *Nodes) firstPrimaryView(ctx context.Context, t *slot.Topology) (view clusternodes.View, err error) {
 	err = errors.New("the cluster has no primary that answers")
 	for i, node := range t.Nodes {
 		if node.Away {

@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
@@ -104,10 +105,10 @@ func (c *cluster) Describe(context.Context) (targets.Description, error) {
 func (c *cluster) Topology(context.Context) (*slot.Topology, error) { return c.topology.Clone(), nil }
 
 // Stats returns only the address and the process id of each responder.
-func (c *cluster) Stats(context.Context) ([]targets.NodeStats, error) {
-	stats := make([]targets.NodeStats, len(c.launched))
+func (c *cluster) Stats(context.Context) ([]serverinfo.Stats, error) {
+	stats := make([]serverinfo.Stats, len(c.launched))
 	for i, p := range c.launched {
-		stats[i] = targets.NodeStats{
+		stats[i] = serverinfo.Stats{
 			Addr: c.topology.Nodes[i].Addr(), PID: p.PID(),
 			Commands: -1, Evicted: -1, Expired: -1, CPU: -1, RSSBytes: -1, UsedBytes: -1, ForkedSaves: -1,
 		}

@@ -13,9 +13,11 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/nodeidentity"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -203,7 +205,7 @@ const probeConnections = 8
 
 // holdToReplica returns Nodes whose connections must all reach the replica that has sent
 // info. It opens some at once, so that a reader endpoint is refused before any work.
-func holdToReplica(ctx context.Context, access nodes.Options, node slot.Node, info nodes.Info) (*nodes.Nodes, error) {
+func holdToReplica(ctx context.Context, access nodes.Options, node slot.Node, info serverinfo.Info) (*nodes.Nodes, error) {
 	if info["run_id"] == "" {
 		return closeUnlessUsable(nil, fmt.Errorf("%s is a replica that hides its run_id, so its connections may reach different servers: "+
 			"name the primary", node.Addr()))
@@ -275,7 +277,7 @@ func checkWantsPassword(ctx context.Context, asked *nodes.Nodes, login endpoint.
 
 // classify reports whether the server is a node of a cluster. It returns an
 // error if the server cannot be a target.
-func classify(ctx context.Context, asked *nodes.Nodes, info nodes.Info) (isCluster bool, err error) {
+func classify(ctx context.Context, asked *nodes.Nodes, info serverinfo.Info) (isCluster bool, err error) {
 	if info["redis_mode"] == "sentinel" || info["server_mode"] == "sentinel" { // the first is Redis's field, the second Valkey's
 		return false, fmt.Errorf("the server is a Sentinel, which holds no keys: to measure the servers that it watches, use redis+sentinel://host:port/NAME")
 	}
@@ -284,16 +286,16 @@ func classify(ctx context.Context, asked *nodes.Nodes, info nodes.Info) (isClust
 
 // primaries returns the primaries in a view, in the order of their first slots.
 // Primaries without slots come last. Those with the same address count as one.
-func primaries(view nodes.View) []slot.Node {
+func primaries(view clusternodes.View) []slot.Node {
 	sorted := slices.Clone(view.Primaries)
-	first := func(p nodes.Primary) int {
+	first := func(p clusternodes.Primary) int {
 		lowest := int(slot.MaxCount)
 		for _, r := range p.Owned {
 			lowest = min(lowest, int(r.First))
 		}
 		return lowest
 	}
-	slices.SortFunc(sorted, func(a, b nodes.Primary) int {
+	slices.SortFunc(sorted, func(a, b clusternodes.Primary) int {
 		return cmp.Or(cmp.Compare(first(a), first(b)), cmp.Compare(a.Addr(), b.Addr()))
 	})
 	var found []slot.Node
@@ -309,7 +311,7 @@ func primaries(view nodes.View) []slot.Node {
 // if the node reports that the cluster is down.
 func checkServes(ctx context.Context, all *nodes.Nodes) error {
 	list := all.List()
-	states, err := fanout.Map(ctx, list, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) (nodes.Info, error) {
+	states, err := fanout.Map(ctx, list, fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) (serverinfo.Info, error) {
 		state, err := awaitJoined(ctx, all, i)
 		if wrong, is := errors.AsType[nodeidentity.WrongNode](err); is {
 			return nil, wrong
@@ -319,7 +321,7 @@ func checkServes(ctx context.Context, all *nodes.Nodes) error {
 		}
 		return state, err
 	})
-	i := slices.IndexFunc(states, func(state nodes.Info) bool { return state["cluster_state"] != "ok" })
+	i := slices.IndexFunc(states, func(state serverinfo.Info) bool { return state["cluster_state"] != "ok" })
 	if i > 0 && states[i] == nil && err != nil {
 		if t, failed := all.Topology(ctx); failed == nil && t.Slots(i) == 0 {
 			return fmt.Errorf("%w. It has no slots: if it has just failed over, try again after cluster-node-timeout", fanout.First(err))
@@ -344,7 +346,7 @@ const (
 )
 
 // awaitJoined returns a node's CLUSTER INFO. It waits for a primary without slots that does not serve yet.
-func awaitJoined(ctx context.Context, all *nodes.Nodes, i int) (state nodes.Info, err error) {
+func awaitJoined(ctx context.Context, all *nodes.Nodes, i int) (state serverinfo.Info, err error) {
 	for end := time.Now().Add(rejoinLimit); ; {
 		if state, err = all.ClusterInfo(ctx, i); err != nil || state["cluster_state"] == "ok" || time.Now().After(end) {
 			return state, err

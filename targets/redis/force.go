@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets/nodes"
 )
 
@@ -53,7 +54,7 @@ func (c *cluster) WasForced(node int) bool {
 // primary that does not answer. failing says whether the replica's gossip counts
 // that primary as failing. The result is unknown if the replica may not have the
 // primary's keys.
-func mustForce(replica nodes.Info, failing bool) known.Value[bool] {
+func mustForce(replica serverinfo.Info, failing bool) known.Value[bool] {
 	link, err := replica.Text("master_link_status").Get()
 	if err != nil || link == "up" {
 		return known.Of(failing, err)

@@ -9,9 +9,11 @@ import (
 	"strings"
 	"syscall"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/endpoint"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -58,7 +60,7 @@ func frontOfUser(ctx context.Context, login endpoint.Connection, node slot.Node)
 
 // frontOfShards returns a Front if several primaries with slots are reached at the
 // same address, and otherwise nil. info is the INFO of the address in the URL.
-func frontOfShards(view nodes.View, reach func(string) string, info nodes.Info) *nodes.Front {
+func frontOfShards(view clusternodes.View, reach func(string) string, info serverinfo.Info) *nodes.Front {
 	shards := map[string]int{}
 	for _, primary := range view.Primaries {
 		if len(primary.Owned) > 0 {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -90,7 +91,7 @@ func firstAccepting(ctx context.Context, servers []slot.Node) (first string) {
 type history map[string]int64
 
 // learn adds the replication id in a primary's INFO.
-func (h history) learn(info nodes.Info) {
+func (h history) learn(info serverinfo.Info) {
 	id := info["master_replid"]
 	offset, err := info.Number("master_repl_offset").Get()
 	if _, seen := h[id]; !seen && err == nil && info["role"] == "master" && strings.Trim(id, "0") != "" {
@@ -102,7 +103,7 @@ func (h history) learn(info nodes.Info) {
 // been promoted since the history began. Such a server has a new replication id, and reports
 // the old one with the offset at which it left it. Equal ids prove nothing, since a service
 // may report the same id for all its servers.
-func (h history) checkPromoted(info nodes.Info) error {
+func (h history) checkPromoted(info serverinfo.Info) error {
 	since, descends := h[info["master_replid2"]]
 	leftAt, unknown := info.Number("second_repl_offset").Get()
 	switch {

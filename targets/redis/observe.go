@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/inspect"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
@@ -101,7 +102,7 @@ func askAll(about slot.Node, ask []func() (targets.Sighting, error)) (all target
 
 // sightingIn returns what a view says about a node, and about the owner of slot s. It notes that a
 // successor has stood for election. A server that has restarted with another id is not its own successor.
-func sightingIn(view nodes.View, node slot.Node, s slot.Slot) (seen targets.Sighting) {
+func sightingIn(view clusternodes.View, node slot.Node, s slot.Slot) (seen targets.Sighting) {
 	flags := view.Statuses[node.ID].Flags
 	seen.Agreed = slices.Contains(flags, "fail")
 	seen.Suspected = seen.Agreed || slices.Contains(flags, "fail?")

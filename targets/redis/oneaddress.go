@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/nodeidentity"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
@@ -26,11 +28,11 @@ func saysNoCluster(err error) bool {
 // frontOfAddress returns what stands before the servers if an address whose INFO claims a
 // cluster gets all requests. That is nil if the cluster has one primary, to which INFO must
 // belong. view and unread are the outcome of CLUSTER NODES.
-func frontOfAddress(ctx context.Context, asked *nodes.Nodes, info nodes.Info, view nodes.View, unread error) (*nodes.Front, error) {
+func frontOfAddress(ctx context.Context, asked *nodes.Nodes, info serverinfo.Info, view clusternodes.View, unread error) (*nodes.Front, error) {
 	if unread != nil && !nodes.IsErrorReply(unread) {
 		return nil, unread
 	}
-	shards := slices.DeleteFunc(slices.Clone(view.Primaries), func(p nodes.Primary) bool { return len(p.Owned) == 0 })
+	shards := slices.DeleteFunc(slices.Clone(view.Primaries), func(p clusternodes.Primary) bool { return len(p.Owned) == 0 })
 	for _, shard := range shards {
 		if _, err := asked.Do(ctx, 0, "EXISTS", nodeidentity.KeyIn(shard.Owned[0])); redisclient.HasCode(err, "MOVED") {
 			return nil, ErrRedirects
@@ -49,7 +51,7 @@ const maxListedNodes = 3
 
 // bypassed says where requests go if the address that the user has named is not that of a
 // server of its cluster. Otherwise it returns "".
-func (o AttachOptions) bypassed(ctx context.Context, named slot.Node, view nodes.View, reach func(string) string) string {
+func (o AttachOptions) bypassed(ctx context.Context, named slot.Node, view clusternodes.View, reach func(string) string) string {
 	own := o.spellings(ctx, named.Addr())
 	for _, server := range view.Servers() {
 		if slices.Contains(own, reach(server.Addr())) {

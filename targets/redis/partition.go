@@ -7,10 +7,10 @@ import (
 	"strconv"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
-	"slotbench/targets/nodes"
 )
 
 var _ targets.Partitionable = (*cluster)(nil)
@@ -59,7 +59,7 @@ func (c *cluster) Partition(ctx context.Context, named []int, along bool) (heal 
 // withReplicas returns one side of a partition, including its replicas, as
 // targets.Partitionable describes. Replicas that are already in side stay
 // there.
-func withReplicas(view nodes.View, side []slot.Node, along bool) []slot.Node {
+func withReplicas(view clusternodes.View, side []slot.Node, along bool) []slot.Node {
 	has := func(id string) bool {
 		return slices.ContainsFunc(side, func(n slot.Node) bool { return n.ID == id })
 	}

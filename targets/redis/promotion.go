@@ -11,6 +11,7 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
@@ -191,7 +192,7 @@ func (p *promotion) checkBackoff(ctx context.Context) error {
 // its primary. Such a node would not vote for it. A replica that has lost an
 // election waits for four node timeouts before the next one.
 func (c *cluster) checkVoters(ctx context.Context, h handover) error {
-	return c.checkViews(ctx, "the replica", func(view nodes.View) bool {
+	return c.checkViews(ctx, "the replica", func(view clusternodes.View) bool {
 		replica, known := view.Replica(h.to.ID)
 		return view.Myself == h.to.ID || known && replica.Of == h.from.ID
 	})
@@ -200,7 +201,7 @@ func (c *cluster) checkVoters(ctx context.Context, h handover) error {
 // checkViews returns an error if a node's view does not show a change yet. The
 // parameter what names the change in the error. checkViews ignores nodes that
 // do not answer.
-func (c *cluster) checkViews(ctx context.Context, what string, shows func(nodes.View) bool) error {
+func (c *cluster) checkViews(ctx context.Context, what string, shows func(clusternodes.View) bool) error {
 	return fanout.First(fanout.Each(ctx, c.Nodes.List(), fanout.NoTimeout, func(ctx context.Context, i int, node slot.Node) error {
 		if view, err := c.Nodes.View(ctx, i); err == nil && !shows(view) {
 			return fmt.Errorf("node %s does not see %s yet", node.Addr(), what)
@@ -213,7 +214,7 @@ func (c *cluster) checkViews(ctx context.Context, what string, shows func(nodes.
 // If it does, but another node does not report that yet, isPromoted returns an
 // error.
 func (c *cluster) isPromoted(ctx context.Context, replica *nodes.Nodes, h handover) (bool, error) {
-	owns := func(view nodes.View) bool {
+	owns := func(view clusternodes.View) bool {
 		p, _ := view.Primary(h.to.ID)
 		return len(p.Owned) > 0
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/launch"
@@ -35,8 +36,8 @@ type cluster struct {
 	network *launch.Network // the proxy between launched servers; nil: they connect directly
 
 	mu               sync.Mutex
-	failovers        []handover      // failovers of an attached cluster, which Close must reverse
-	launchedReplicas []nodes.Replica // in the order of their launch, each with its first primary
+	failovers        []handover             // failovers of an attached cluster, which Close must reverse
+	launchedReplicas []clusternodes.Replica // in the order of their launch, each with its first primary
 
 	forced sync.Map // the numbers of the nodes whose last failover was forced
 }

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
-	"slotbench/targets/nodes"
 )
 
 var _ targets.Replacer = (*cluster)(nil)
@@ -23,9 +23,9 @@ func (c *cluster) ReplaceNode(ctx context.Context, node int) error {
 		return fmt.Errorf("replace a node: there is no node %d among %d", node, len(list))
 	}
 	dead := list[node]
-	var view nodes.View
+	var view clusternodes.View
 	err := until(ctx, "no replica took over from "+dead.Addr(), func(ctx context.Context) (err error) {
-		if err := c.checkViews(ctx, "the failover", func(v nodes.View) bool { return isReplaced(v, dead.ID) }); err != nil {
+		if err := c.checkViews(ctx, "the failover", func(v clusternodes.View) bool { return isReplaced(v, dead.ID) }); err != nil {
 			return err
 		}
 		view, err = c.Nodes.FirstView(ctx)
@@ -48,7 +48,7 @@ func (c *cluster) ReplaceNode(ctx context.Context, node int) error {
 		return fmt.Errorf("a replica of %s: %w", primary.Addr(), err)
 	}
 	return until(ctx, "the replacement of "+dead.Addr(), func(ctx context.Context) error {
-		return c.checkViews(ctx, "it", func(v nodes.View) bool {
+		return c.checkViews(ctx, "it", func(v clusternodes.View) bool {
 			_, listed := v.Statuses[dead.ID]
 			return !listed && len(v.Replicas) > len(view.Replicas)
 		})
@@ -57,14 +57,14 @@ func (c *cluster) ReplaceNode(ctx context.Context, node int) error {
 
 // isReplaced reports whether a view shows a dead node without slots, and without
 // replicas, which could not forget it.
-func isReplaced(view nodes.View, id string) bool {
-	owns := func(p nodes.Primary) bool { return p.ID == id && len(p.Owned) > 0 }
-	follows := func(r nodes.Replica) bool { return r.Of == id }
+func isReplaced(view clusternodes.View, id string) bool {
+	owns := func(p clusternodes.Primary) bool { return p.ID == id && len(p.Owned) > 0 }
+	follows := func(r clusternodes.Replica) bool { return r.Of == id }
 	return !slices.ContainsFunc(slices.Concat(view.Primaries, view.Failed), owns) && !slices.ContainsFunc(view.Replicas, follows)
 }
 
 // leastCopied returns the primary with the fewest replicas, of those that own slots.
-func leastCopied(view nodes.View) (primary slot.Node, found bool) {
+func leastCopied(view clusternodes.View) (primary slot.Node, found bool) {
 	replicas := map[string]int{}
 	for _, r := range view.Replicas {
 		replicas[r.Of]++

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -161,7 +163,7 @@ func (c *cluster) addReplica(ctx context.Context, primary slot.Node) (slot.Node,
 		return slot.Node{}, err
 	}
 	c.mu.Lock()
-	c.launchedReplicas = append(c.launchedReplicas, nodes.Replica{Node: node, Of: primary.ID})
+	c.launchedReplicas = append(c.launchedReplicas, clusternodes.Replica{Node: node, Of: primary.ID})
 	c.mu.Unlock()
 	return node, c.setServing(ctx, replica, 0)
 }
@@ -221,7 +223,7 @@ func (c *cluster) StartReplica(ctx context.Context, replica slot.Node) error {
 // Standby returns the statistics of the replicas, which may become primaries.
 // It leaves out the replicas that do not answer, and returns an error that
 // names them.
-func (c *cluster) Standby(ctx context.Context) ([]targets.NodeStats, error) {
+func (c *cluster) Standby(ctx context.Context) ([]serverinfo.Stats, error) {
 	replicas, err := c.replicas(ctx)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -48,7 +49,7 @@ func (c *cluster) AddReplica(ctx context.Context, node int) error {
 		return fmt.Errorf("a replica of %s: %w", primaries[node].Addr(), err)
 	}
 	return c.untilMet(ctx, "the replica did not join", append(slices.Clone(primaries), replica), func(ctx context.Context) error {
-		return c.checkViews(ctx, "it", func(v nodes.View) bool {
+		return c.checkViews(ctx, "it", func(v clusternodes.View) bool {
 			_, listed := v.Replica(replica.ID)
 			return listed
 		})
@@ -78,7 +79,7 @@ func (c *cluster) join(ctx context.Context, joining *nodes.Nodes, node slot.Node
 }
 
 // knows reports whether a view lists a primary with the given id.
-func knows(view nodes.View, id string) bool {
+func knows(view clusternodes.View, id string) bool {
 	_, known := view.Primary(id)
 	return known
 }
@@ -118,7 +119,7 @@ func (c *cluster) RemoveNode(ctx context.Context, node int) error {
 }
 
 // endAndForget stops a node, and makes all remaining nodes forget it.
-func (c *cluster) endAndForget(ctx context.Context, view nodes.View, leaver slot.Node, leaving []slot.Node) error {
+func (c *cluster) endAndForget(ctx context.Context, view clusternodes.View, leaver slot.Node, leaving []slot.Node) error {
 	err := c.Processes.Remove(leaver.Addr()) // stop it first, because a running node would add itself again
 	for _, node := range view.Servers() {
 		if slices.ContainsFunc(leaving, func(n slot.Node) bool { return n.ID == node.ID }) {

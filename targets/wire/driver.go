@@ -27,7 +27,7 @@ type Driver struct {
 }
 
 var (
-	_ targets.Driver    = (*Driver)(nil)
+	_ request.Driver    = (*Driver)(nil)
 	_ targets.Connector = (*Driver)(nil)
 	_ targets.NodeNamer = (*Driver)(nil)
 	_ targets.Quoter    = (*Driver)(nil)

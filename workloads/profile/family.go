@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/keys/sketch"
 	"slotbench/internal/keys/template"
+	"slotbench/internal/load/traffic"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/slot"
 	"slotbench/workloads"
@@ -139,7 +140,7 @@ func (m *familyMaker) addPlain(classes []*template.Class) {
 
 // lengthensRequests reports whether so many more bytes in each of a recording's uses of keys take
 // half of what its bytes may differ by. Numbers and the lengths' own digits need the other half.
-func lengthensRequests(added float64, uses uint64, original *workloads.Cost) bool {
+func lengthensRequests(added float64, uses uint64, original *traffic.Cost) bool {
 	const share = 0.125
 	return original != nil && original.BytesIn > 0 && added*float64(uses) > share*float64(original.BytesIn)
 }

@@ -18,6 +18,7 @@ import (
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/redis/tuning"
 	"slotbench/workloads"
 )
 
@@ -210,7 +211,7 @@ func TestAKeyThatIsAlsoAChannel(t *testing.T) {
 }
 
 func TestTheRecordedServerIsKept(t *testing.T) {
-	server := &workloads.RecordedServer{Settings: map[string]string{"maxmemory": "9000", "hz": "17"}}
+	server := &tuning.Server{Settings: map[string]string{"maxmemory": "9000", "hz": "17"}}
 	for scale, maxMemory := range map[float64]string{1: "9000", 2: ""} {
 		f := &Fitted{Spec: new(workloads.Spec)}
 		f.fitLog(Shape{Server: server, Nodes: 4}, scale)

@@ -191,7 +191,7 @@ func TestAFittedWorkloadStaysLikeItsApplication(t *testing.T) {
 			}
 			shape := Shape{Name: "fit", Templates: app.log.Mark(miner), Log: app.log, MemoryBytes: true, Model: rdb.NewEstimator(rdb.Info{}, false)}
 			if c.counters {
-				shape.Original = &workloads.Cost{Requests: logged, Hits: int64(app.hits), Misses: int64(app.reads - app.hits)}
+				shape.Original = &traffic.Cost{Requests: logged, Hits: int64(app.hits), Misses: int64(app.reads - app.hits)}
 			}
 			f := Fit(shape)
 			w, err := f.Spec.Compile(workloads.Options{Streams: 1})

@@ -45,7 +45,7 @@ func TestBurstFor(t *testing.T) {
 
 func TestLengthensRequests(t *testing.T) {
 	for bytesIn, want := range map[int64]bool{-1: false, 239: true, 240: false} {
-		if got := lengthensRequests(3, 10, &workloads.Cost{BytesIn: bytesIn}); got != want {
+		if got := lengthensRequests(3, 10, &traffic.Cost{BytesIn: bytesIn}); got != want {
 			t.Errorf("30 bytes more than %d: got %t", bytesIn, got)
 		}
 	}

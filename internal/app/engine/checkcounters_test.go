@@ -9,9 +9,9 @@ import (
 
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/testkit"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // counting is a fake.Cluster whose first node counts every second request. Its
@@ -24,7 +24,7 @@ type counting struct {
 
 func (c *counting) commands() int64 { return c.requests.Load()/2 + c.asked.Add(1) }
 
-func (c *counting) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+func (c *counting) Stats(ctx context.Context) ([]serverinfo.Stats, error) {
 	stats, err := c.Cluster.Stats(ctx)
 	for i := range stats {
 		stats[i].Commands = c.asked.Add(1)
@@ -34,8 +34,8 @@ func (c *counting) Stats(ctx context.Context) ([]targets.NodeStats, error) {
 	return stats, err
 }
 
-func (c *counting) Standby(context.Context) ([]targets.NodeStats, error) {
-	return []targets.NodeStats{{Addr: "127.0.0.1:7100", Replica: true, Commands: c.commands()}}[:c.replicas], nil
+func (c *counting) Standby(context.Context) ([]serverinfo.Stats, error) {
+	return []serverinfo.Stats{{Addr: "127.0.0.1:7100", Replica: true, Commands: c.commands()}}[:c.replicas], nil
 }
 
 // TestServersCountTooFewCommands checks situations in which the primaries count

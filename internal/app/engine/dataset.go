@@ -12,7 +12,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 	"slotbench/internal/load/timeline"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // Dataset is a preload on an existing server that serves several runs, one after the other.
@@ -20,9 +20,9 @@ import (
 // a repair, and removes them. The runs between do none of that.
 type Dataset struct {
 	e       *engine
-	filled  []targets.NodeStats // statistics of the nodes after the preload
-	held    int64               // keys that they held then, without the lock
-	notices notice.List         // of the preload
+	filled  []serverinfo.Stats // statistics of the nodes after the preload
+	held    int64              // keys that they held then, without the lock
+	notices notice.List        // of the preload
 }
 
 // KeepsPreload reports whether a run of the plan leaves its keys fit for another.
@@ -106,9 +106,9 @@ func (d *Dataset) others(all targetstate.Others) targetstate.Others {
 
 // subtractFrom returns statistics without the keys and the memory that the preload added. The
 // statistics from before the preload would also leave out all that others have written since.
-func (d *Dataset) subtractFrom(stats []targets.NodeStats) []targets.NodeStats {
-	return lists.Map(stats, func(node targets.NodeStats) targets.NodeStats {
-		same := func(other *targets.NodeStats) bool { return other.Addr == node.Addr && other.RunID == node.RunID }
+func (d *Dataset) subtractFrom(stats []serverinfo.Stats) []serverinfo.Stats {
+	return lists.Map(stats, func(node serverinfo.Stats) serverinfo.Stats {
+		same := func(other *serverinfo.Stats) bool { return other.Addr == node.Addr && other.RunID == node.RunID }
 		before, after := lists.Find(d.e.unloaded, same), lists.Find(d.filled, same)
 		if before == nil || after == nil {
 			node.Keys = -1

@@ -14,10 +14,10 @@ import (
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/app/engine/streamspec"
+	"slotbench/internal/redis/serverinfo"
 
 	"slotbench/internal/load/request"
 	"slotbench/results"
-	"slotbench/targets"
 	"slotbench/workloads"
 )
 
@@ -81,7 +81,7 @@ func testPhasedRun(t *testing.T) {
 // ownCluster gives its nodes the pid of this process, so that no route to their addresses is looked up.
 type ownCluster struct{ *fake.Cluster }
 
-func (c ownCluster) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+func (c ownCluster) Stats(ctx context.Context) ([]serverinfo.Stats, error) {
 	stats, err := c.Cluster.Stats(ctx)
 	for i := range stats {
 		stats[i].PID = os.Getpid()

@@ -16,7 +16,6 @@ import (
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // The ledger counts the jobs of each queue. This file finds what else may explain a short one. The
@@ -78,10 +77,10 @@ func (c *listCalls) add(command string, calls int64) {
 }
 
 // noteListCalls reads the counts of each server before the measurement. A replica may be a primary afterwards.
-func (e *engine) noteListCalls(ctx context.Context, replicas []targets.NodeStats) {
+func (e *engine) noteListCalls(ctx context.Context, replicas []serverinfo.Stats) {
 	if e.ledger != nil && e.countsLists() {
 		primaries := lists.Map(e.target.Topology.Nodes, slot.Node.Addr)
-		e.listCallsBefore = e.readListCalls(ctx, slices.Concat(primaries, lists.Map(replicas, func(r targets.NodeStats) string { return r.Addr })))
+		e.listCallsBefore = e.readListCalls(ctx, slices.Concat(primaries, lists.Map(replicas, func(r serverinfo.Stats) string { return r.Addr })))
 	}
 }
 

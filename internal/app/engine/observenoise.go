@@ -8,8 +8,8 @@ import (
 	"slotbench/internal/app/engine/machine"
 	"slotbench/internal/base/host"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // observeNoise detects interference from other users of this machine's CPUs, unless other
@@ -83,7 +83,7 @@ func whyNoJitterProbes(closed, asked bool, ratePerCPU float64) string {
 
 // serverProcesses returns the pids of the nodes that run on this machine, and
 // machine.Unseen for each that may do so but has no process that we can find.
-func (e *engine) serverProcesses(all ...[]targets.NodeStats) (servers []int) {
+func (e *engine) serverProcesses(all ...[]serverinfo.Stats) (servers []int) {
 	for _, stats := range all {
 		for _, node := range stats {
 			switch {
@@ -129,7 +129,7 @@ func (e *engine) noteWaits(env *results.Environment, w *machine.Watch, t request
 }
 
 // niceOf returns the scheduling priority of the first node on this machine, or nil.
-func niceOf(nodes []targets.NodeStats) *int {
+func niceOf(nodes []serverinfo.Stats) *int {
 	for _, node := range nodes {
 		if nice, ok := host.Local().Nice(node.PID); ok && node.PID != 0 {
 			return &nice

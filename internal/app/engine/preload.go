@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/redisclient"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
@@ -62,7 +63,7 @@ func preloadersOn(target targetstate.Target, loadConnections int) int {
 }
 
 func hasMaxMemory(target targetstate.Target) bool {
-	return slices.ContainsFunc(target.Before, func(node targets.NodeStats) bool { return node.LimitBytes > 0 })
+	return slices.ContainsFunc(target.Before, func(node serverinfo.Stats) bool { return node.LimitBytes > 0 })
 }
 
 // steadyRate returns the rate whose steady state the preload creates, or 0 if it is unknown.

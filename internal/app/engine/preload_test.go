@@ -5,7 +5,7 @@ import (
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/known"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 func TestPreloadLeavesMaxmemoryToTheKeys(t *testing.T) {
@@ -18,7 +18,7 @@ func TestPreloadLeavesMaxmemoryToTheKeys(t *testing.T) {
 		{0, 0, 2, PreloadConnections},
 		{10e6, 1, 2, PreloadConnections},
 	} {
-		target := targetstate.Target{Before: []targets.NodeStats{{LimitBytes: test.limitBytes}}}
+		target := targetstate.Target{Before: []serverinfo.Stats{{LimitBytes: test.limitBytes}}}
 		target.Others.Total = known.Is(test.keys)
 		if got := preloadersOn(target, test.connections); got != test.want {
 			t.Errorf("%+v: %d connections", test, got)

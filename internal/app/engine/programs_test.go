@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/results/assess"
 	"slotbench/targets/nodes"
@@ -151,7 +152,7 @@ type restartable struct {
 func (c restartable) RollCall(ctx context.Context, _ ...slot.Node) []nodes.Member {
 	now, _ := c.Topology(ctx)
 	members := lists.Map(now.Nodes, func(node slot.Node) nodes.Member {
-		return nodes.Member{Replica: nodes.Replica{Node: node}, RunID: "first", Primary: true, Up: true}
+		return nodes.Member{Replica: clusternodes.Replica{Node: node}, RunID: "first", Primary: true, Up: true}
 	})
 	if c.restarted.Load() {
 		members[1].RunID = "second"

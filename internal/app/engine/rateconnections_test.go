@@ -13,8 +13,8 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets"
 	"slotbench/workloads"
 )
 
@@ -30,7 +30,7 @@ func (c distantCluster) Command(ctx context.Context, node int, args ...string) (
 	return c.Cluster.Command(ctx, node, args...)
 }
 
-func (c distantCluster) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+func (c distantCluster) Stats(ctx context.Context) ([]serverinfo.Stats, error) {
 	stats, err := c.Cluster.Stats(ctx)
 	for i := range stats {
 		stats[i].Clients = 0

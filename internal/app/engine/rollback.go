@@ -9,9 +9,9 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/walk"
 	"slotbench/internal/text/shell"
-	"slotbench/targets"
 	"slotbench/targets/admin"
 )
 
@@ -82,8 +82,8 @@ func (e *engine) countOthersKeys(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
 	defer cancel()
 	after, _ := e.Cluster.Stats(ctx) // a node that does not answer gets no count
-	keysOf := func(stats []targets.NodeStats, addr string) *int64 {
-		node := lists.Find(stats, func(n *targets.NodeStats) bool { return n.Addr == addr })
+	keysOf := func(stats []serverinfo.Stats, addr string) *int64 {
+		node := lists.Find(stats, func(n *serverinfo.Stats) bool { return n.Addr == addr })
 		if node == nil || node.Keys < 0 {
 			return nil
 		}

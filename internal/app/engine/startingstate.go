@@ -16,8 +16,8 @@ import (
 	"slotbench/internal/app/engine/streamspec"
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/fanout"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets"
 	"slotbench/targets/nodes"
 	"slotbench/workloads"
 )
@@ -135,7 +135,7 @@ func (g *generated) flush(ctx context.Context) error {
 
 // warmCache sends the load with fills, if the preload has caused evictions since some statistics
 // were read. The cache would otherwise hold the keys that came last, not those that are wanted.
-func (g *generated) warmCache(ctx context.Context, before []targets.NodeStats) error {
+func (g *generated) warmCache(ctx context.Context, before []serverinfo.Stats) error {
 	g.cacheDoubt = nil
 	if !g.evictedSince(ctx, before) {
 		return nil
@@ -183,7 +183,7 @@ func (g *generated) markCold(why string) {
 	g.cacheDoubt = new(cacheCold.New("the hit ratio is that of a cold cache: the preload caused evictions, and " + why))
 }
 
-func evictsByTTL(node targets.NodeStats) bool { return node.Policy == "volatile-ttl" }
+func evictsByTTL(node serverinfo.Stats) bool { return node.Policy == "volatile-ttl" }
 
 func isLoadWrite(op workloads.Operation) bool { return op.Write && op.Weight > 0 }
 
@@ -201,10 +201,10 @@ func (g *generated) expiredByWarming(took time.Duration) int64 {
 }
 
 // evictedSince reports whether a node is known to have evicted keys since some statistics were read.
-func (e *engine) evictedSince(ctx context.Context, before []targets.NodeStats) (evicted bool) {
+func (e *engine) evictedSince(ctx context.Context, before []serverinfo.Stats) (evicted bool) {
 	target := e.target
 	target.Before = before
 	now, _ := e.Cluster.Stats(ctx) // holds the nodes that answer
-	target.Evictions(now, func(targets.NodeStats, int64) { evicted = true })
+	target.Evictions(now, func(serverinfo.Stats, int64) { evicted = true })
 	return evicted
 }

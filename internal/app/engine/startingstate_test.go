@@ -11,9 +11,9 @@ import (
 	"slotbench/internal/app/engine/fake"
 	"slotbench/internal/app/engine/removal"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
 	"slotbench/results/tables"
-	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 )
@@ -275,7 +275,7 @@ func TestLocalServersNeedNoFlush(t *testing.T) {
 // evicting is a cluster that counts an eviction for each command.
 type evicting struct{ *fake.Cluster }
 
-func (c evicting) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+func (c evicting) Stats(ctx context.Context) ([]serverinfo.Stats, error) {
 	stats, err := c.Cluster.Stats(ctx)
 	for i := range stats {
 		stats[i].Evicted = stats[i].Commands
@@ -342,7 +342,7 @@ type evictingBy struct {
 	policy string
 }
 
-func (c evictingBy) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+func (c evictingBy) Stats(ctx context.Context) ([]serverinfo.Stats, error) {
 	stats, err := c.evicting.Stats(ctx)
 	stats[len(stats)-1].Policy = c.policy
 	return stats, err

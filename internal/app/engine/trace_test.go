@@ -17,7 +17,6 @@ import (
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/results"
-	"slotbench/targets"
 	"slotbench/workloads"
 	"slotbench/workloads/replay"
 )
@@ -177,7 +176,7 @@ func TestATrialBeginsWhenItsTTLsExpectIt(t *testing.T) {
 }
 
 // patientDriver fails a load that gives up its last requests before they time out.
-type patientDriver struct{ targets.Driver }
+type patientDriver struct{ request.Driver }
 
 func (d patientDriver) Run(ctx context.Context, load request.Load) (request.Tally, error) {
 	if load.DrainNanos < int64(DefaultTimeout) {
@@ -194,7 +193,7 @@ func TestTheKeysOfALogWaitForASlowServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close(t.Context())
-		s.e.Hooks.NewDriver = func(topology *slot.Topology, role Role) (targets.Driver, error) {
+		s.e.Hooks.NewDriver = func(topology *slot.Topology, role Role) (request.Driver, error) {
 			d, err := plan.Hooks.NewDriver(topology, role)
 			return patientDriver{d}, err
 		}

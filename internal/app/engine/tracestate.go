@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/targets"
@@ -99,7 +100,7 @@ func (r *replayed) restore(ctx context.Context) error {
 		r.rec.Notify(keysMissing.Newf("some recorded keys could not be restored: %s", refusal))
 	}
 	stats, _ := r.Cluster.Stats(ctx) // the measurement reports a node that does not answer
-	r.target.Evictions(stats, func(node targets.NodeStats, keys int64) {
+	r.target.Evictions(stats, func(node serverinfo.Stats, keys int64) {
 		if !r.rec.Notices.Has(keysMissing) {
 			r.rec.Notify(keysMissing.Newf("the recorded keys do not fit into the system: node %s evicted %s before the replay; raise its maxmemory",
 				node.Addr, human.Counted(keys, "key")))

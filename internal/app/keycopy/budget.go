@@ -9,8 +9,8 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/keysize"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // worstGrowth is how many bytes of memory one byte of a payload can become. Compression
@@ -27,7 +27,7 @@ type memoryBudget struct {
 
 // newBudgets returns a budget for each node that could be killed or, on a shared
 // target, evict keys.
-func newBudgets(stats []targets.NodeStats, shared bool) map[int]*memoryBudget {
+func newBudgets(stats []serverinfo.Stats, shared bool) map[int]*memoryBudget {
 	all := map[int]*memoryBudget{}
 	for i, node := range stats {
 		if r := memoryfit.Of(node); r.Tight() || (shared && r.NeedsBudget()) {

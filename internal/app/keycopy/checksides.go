@@ -9,6 +9,7 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -113,7 +114,7 @@ func (c *copying) checkSourceFits(source running, from side) error {
 
 // checkInStep returns an error if the source was named as a replica, and is cut off from
 // its primary. Its keys may then be old, or missing altogether.
-func checkInStep(source *nodes.Nodes, info nodes.Info) error {
+func checkInStep(source *nodes.Nodes, info serverinfo.Info) error {
 	if source.ReplicaOf() == "" || info["master_link_status"] == "up" || known.Same(info.IsPrimary(), known.Is(true)) {
 		return nil
 	}
@@ -209,8 +210,8 @@ func checkServed(ctx context.Context, side *nodes.Nodes, t *slot.Topology, wante
 
 // warnAboutEviction warns the user if the source has an LRU or LFU eviction
 // policy and would count the copy's reads as accesses.
-func (c *copying) warnAboutEviction(ctx context.Context, source running, from []nodes.Info) {
-	refusals, _ := fanout.Map(ctx, from, fanout.NoTimeout, func(ctx context.Context, i int, info nodes.Info) (refusal, _ error) {
+func (c *copying) warnAboutEviction(ctx context.Context, source running, from []serverinfo.Info) {
+	refusals, _ := fanout.Map(ctx, from, fanout.NoTimeout, func(ctx context.Context, i int, info serverinfo.Info) (refusal, _ error) {
 		if policy := info["maxmemory_policy"]; strings.HasSuffix(policy, "-lru") || strings.HasSuffix(policy, "-lfu") {
 			_, refusal = source.nodes.Do(ctx, i, "CLIENT", "NO-TOUCH", "ON")
 		}
@@ -232,7 +233,7 @@ func (c *copying) warnAboutEviction(ctx context.Context, source running, from []
 // each primary by index. The entries of other nodes are nil.
 type side struct {
 	topology *slot.Topology
-	infos    []nodes.Info
+	infos    []serverinfo.Info
 }
 
 // readSides reads the INFO of all primaries of source and target.
@@ -240,12 +241,12 @@ func (c *copying) readSides(ctx context.Context, source running) (from, to side,
 	if from.topology, err = source.nodes.Topology(ctx); err != nil {
 		return from, to, err
 	}
-	from.infos, err = nodes.AskServing(from.topology, func(i int) (nodes.Info, error) { return source.nodes.Info(ctx, i) })
+	from.infos, err = nodes.AskServing(from.topology, func(i int) (serverinfo.Info, error) { return source.nodes.Info(ctx, i) })
 	if err != nil {
 		return from, to, fmt.Errorf("source: %w", err)
 	}
 	to.topology = c.to.now.Load()
-	to.infos, err = nodes.AskServing(to.topology, func(i int) (nodes.Info, error) { return c.to.all.Info(ctx, i) })
+	to.infos, err = nodes.AskServing(to.topology, func(i int) (serverinfo.Info, error) { return c.to.all.Info(ctx, i) })
 	if err != nil {
 		return from, to, fmt.Errorf("target: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"slotbench/internal/redis/product"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
 )
@@ -56,7 +57,7 @@ type inventory struct {
 // inventoryOf reads the inventory from the primaries of the source or target.
 // For the source, the result contains everything that at least one node has.
 // For the target, it contains only what all nodes have.
-func inventoryOf(ctx context.Context, n *nodes.Nodes, all []nodes.Info, isSource bool) (side *inventory) {
+func inventoryOf(ctx context.Context, n *nodes.Nodes, all []serverinfo.Info, isSource bool) (side *inventory) {
 	for i, info := range all {
 		if info == nil {
 			continue
@@ -80,7 +81,7 @@ func inventoryOf(ctx context.Context, n *nodes.Nodes, all []nodes.Info, isSource
 }
 
 // nodeInventory reads the inventory of one node.
-func nodeInventory(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) *inventory {
+func nodeInventory(ctx context.Context, n *nodes.Nodes, i int, info serverinfo.Info) *inventory {
 	h := &inventory{keys: map[string]int64{}, functions: map[string]string{}, users: map[string]bool{}, unknown: map[string]error{},
 		scripts: info.Int("number_of_cached_scripts"), clients: info.Int("connected_clients"), room: info.Int("maxclients")}
 	held := n.Keyspace(ctx, i)
@@ -115,7 +116,7 @@ func nodeInventory(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) 
 
 // evictionPolicy returns the policy by which a node evicts keys, or "" if it never
 // does. What INFO lacks is read with CONFIG GET.
-func evictionPolicy(ctx context.Context, n *nodes.Nodes, i int, info nodes.Info) (string, error) {
+func evictionPolicy(ctx context.Context, n *nodes.Nodes, i int, info serverinfo.Info) (string, error) {
 	read := func(field, setting string) (string, error) {
 		if text, err := info.Text(field).Get(); err == nil {
 			return text, nil

@@ -16,8 +16,8 @@ import (
 	"slotbench/internal/keys/backupfiles"
 	"slotbench/internal/redis/glob"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
 )
@@ -217,7 +217,7 @@ type copying struct {
 	older   atomic.Bool              // the target is older than the source and needs older encodings: see rdb.Older
 	wanted  *[slot.DefaultCount]bool // Options.Slots as the user set it; c.readStale changes Slots temporarily
 	clocks  clocks
-	before  []targets.NodeStats    // statistics of the target's nodes before the copy
+	before  []serverinfo.Stats     // statistics of the target's nodes before the copy
 	unread  atomic.Pointer[unread] // slots that no node served; nil before the source was read, and without a cluster
 	lacks   []Lack
 	mu      sync.Mutex

@@ -19,7 +19,7 @@ import (
 type primary struct {
 	Origin
 	index     int // in the topology
-	info      nodes.Info
+	info      serverinfo.Info
 	isPrimary known.Value[bool]
 	offset    known.Value[int64] // of its replication stream
 	replicas  known.Value[[]standby]
@@ -89,7 +89,7 @@ func readPrimary(ctx context.Context, n *nodes.Nodes, i int, sections ...string)
 }
 
 // primaryOf returns what an INFO says, which was read at the given time.
-func primaryOf(info nodes.Info, now time.Time) primary {
+func primaryOf(info serverinfo.Info, now time.Time) primary {
 	p := primary{info: info, offset: info.Number("master_repl_offset")}
 	p.Run = info["run_id"]
 	p.History = info["master_replid"]
@@ -112,7 +112,7 @@ func primaryOf(info nodes.Info, now time.Time) primary {
 // standbysOf returns the replicas in an INFO:
 //
 //	slave0:ip=127.0.0.1,port=6380,state=online,offset=14,lag=1
-func standbysOf(info nodes.Info) (all []standby, err error) {
+func standbysOf(info serverinfo.Info) (all []standby, err error) {
 	connected, err := info.Number("connected_slaves").Get()
 	if err != nil {
 		return nil, err

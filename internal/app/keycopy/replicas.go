@@ -9,7 +9,6 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/targets/nodes"
 )
 
 // bytesPerKey is the least that a replication stream takes to create or delete a key.
@@ -24,7 +23,7 @@ type keysAtOffset struct {
 }
 
 // holdingOf reads an INFO.
-func holdingOf(info nodes.Info) known.Value[keysAtOffset] {
+func holdingOf(info serverinfo.Info) known.Value[keysAtOffset] {
 	h := keysAtOffset{history: info["master_replid"], evicted: max(0, info.Int("evicted_keys"))}
 	var err error
 	if h.offset, err = info.Number("master_repl_offset").Get(); err != nil {

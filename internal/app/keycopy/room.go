@@ -14,9 +14,9 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/memoryfit"
 	"slotbench/internal/redis/rdb"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
 )
@@ -34,7 +34,7 @@ const growthShare = 0.02
 const buffersAge = 1200 * time.Millisecond
 
 // dataBytes returns the memory that a server's keys take.
-func dataBytes(info nodes.Info) known.Value[int64] {
+func dataBytes(info serverinfo.Info) known.Value[int64] {
 	if bytes, err := info.Number("used_memory_dataset").Get(); err == nil {
 		return known.Is(bytes)
 	}
@@ -47,7 +47,7 @@ func dataBytes(info nodes.Info) known.Value[int64] {
 // A server subtracts its clients' buffers from its memory, by sizes that it has
 // noted earlier. Just after a large command, it therefore reports too little. If
 // that could matter, measureSource asks again when the sizes have been renewed.
-func (c *copying) measureSource(ctx context.Context, source running, t *slot.Topology, from []nodes.Info) ([]float64, error) {
+func (c *copying) measureSource(ctx context.Context, source running, t *slot.Topology, from []serverinfo.Info) ([]float64, error) {
 	sizes := make([]float64, len(t.Nodes))
 	most := make([]float64, len(t.Nodes))
 	for i, node := range t.Serving() {
@@ -66,7 +66,7 @@ func (c *copying) measureSource(ctx context.Context, source running, t *slot.Top
 	if err := await.Pause(ctx, buffersAge); err != nil {
 		return nil, err
 	}
-	infos, err := nodes.AskServing(t, func(i int) (nodes.Info, error) { return source.nodes.Info(ctx, i) })
+	infos, err := nodes.AskServing(t, func(i int) (serverinfo.Info, error) { return source.nodes.Info(ctx, i) })
 	if err != nil {
 		return nil, fmt.Errorf("source: %w", err)
 	}
@@ -127,7 +127,7 @@ func (c *copying) checkRoomKnown(ctx context.Context) error {
 
 // unknownRoom returns an error that names a serving node which may evict keys at
 // an unknown point, or nil if there is none.
-func unknownRoom(t *slot.Topology, stats []targets.NodeStats) error {
+func unknownRoom(t *slot.Topology, stats []serverinfo.Stats) error {
 	for i, node := range stats {
 		if _, err := memoryfit.Of(node).Safe(0).Get(); err != nil && i < len(t.Nodes) && t.Slots(i) > 0 {
 			return fmt.Errorf("the room on the target's node %s is unknown: %w", node.Addr, err)
@@ -274,7 +274,7 @@ func evictedText(addr string, keys int64, shared bool) string {
 func (c *copying) guardRoom(ctx context.Context) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	c.shared = c.mayHaveForeignKeys(ctx)
-	crowding := func(before, last, now targets.NodeStats) string {
+	crowding := func(before, last, now serverinfo.Stats) string {
 		if memoryfit.Of(before).Tight() {
 			last.OSFreeBytes = now.OSFreeBytes // its budget slows the copy down in time
 		}

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/glob"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
-	"slotbench/targets"
 )
 
 // TestRoom copies to a server that is short of memory: first while it holds an
@@ -50,11 +50,11 @@ func TestFileRoom(t *testing.T) {
 
 func TestUnknownRoom(t *testing.T) {
 	one := slot.Even(slot.DefaultCount, make([]slot.Node, 1))
-	silent := targets.NodeStats{Addr: "silent", LimitBytes: -1, UsedBytes: -1}
-	if err := unknownRoom(one, []targets.NodeStats{silent}); err == nil || !strings.Contains(err.Error(), "silent") {
+	silent := serverinfo.Stats{Addr: "silent", LimitBytes: -1, UsedBytes: -1}
+	if err := unknownRoom(one, []serverinfo.Stats{silent}); err == nil || !strings.Contains(err.Error(), "silent") {
 		t.Errorf("a node without figures gives %v, want an error that names it", err)
 	}
-	for name, stats := range map[string][]targets.NodeStats{
+	for name, stats := range map[string][]serverinfo.Stats{
 		"without a limit":  {{UsedBytes: 5}},
 		"without eviction": {{LimitBytes: -1, UsedBytes: -1, Policy: "noeviction"}},
 		"without slots":    {{UsedBytes: 5}, silent},
@@ -121,7 +121,7 @@ func TestValuesGrow(t *testing.T) {
 func TestFinalEvictions(t *testing.T) {
 	t.Parallel()
 	target := start(t, "--maxmemory-policy", "allkeys-lru")
-	c := &copying{to: &route{all: target.nodes()}, before: make([]targets.NodeStats, 1), shared: true}
+	c := &copying{to: &route{all: target.nodes()}, before: make([]serverinfo.Stats, 1), shared: true}
 	target.setKeys("theirs:", 3, "v")
 	target.Text("CONFIG", "SET", "maxmemory", "1")
 	testkit.Until(t, "all keys are evicted", func() bool { return target.Text("DBSIZE") == "0" })

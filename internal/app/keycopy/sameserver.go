@@ -12,6 +12,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -36,7 +37,7 @@ func refuseSame(from, to side) error {
 
 // runOf returns an id that a server generates at each start. It falls back to
 // master_replid, because Dragonfly has no run_id.
-func runOf(info nodes.Info) string { return cmp.Or(info["run_id"], info["master_replid"]) }
+func runOf(info serverinfo.Info) string { return cmp.Or(info["run_id"], info["master_replid"]) }
 
 // identified reports whether every node that serves slots has an id.
 func (s side) identified() bool {

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/known"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/text/human"
 	"slotbench/targets/nodes"
 )
@@ -265,7 +266,7 @@ func (c *copying) absentReplicas(ctx context.Context) (int, error) {
 		if err != nil {
 			return 0, fmt.Errorf("target: %w", err)
 		}
-		listed := slices.DeleteFunc(view.Replicas, func(r nodes.Replica) bool {
+		listed := slices.DeleteFunc(view.Replicas, func(r clusternodes.Replica) bool {
 			return !slices.ContainsFunc(c.target.primaries, func(p primary) bool {
 				_, unknown := p.replicas.Get()
 				return p.ID == r.Of && unknown == nil

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 )
@@ -127,7 +128,7 @@ func (r running) readSlotState(ctx context.Context, from *route) (p slotState, e
 
 // believeOwner corrects a topology, which is one node's opinion, by the view of
 // node i. That node knows best whether it serves a slot.
-func believeOwner(t *slot.Topology, i int, view nodes.View) {
+func believeOwner(t *slot.Topology, i int, view clusternodes.View) {
 	var owned, own SlotSet
 	for _, p := range view.Primaries {
 		owned = owned.with(setOf(p.Owned...))

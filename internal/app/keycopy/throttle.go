@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/await"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets/admin"
 	"slotbench/targets/nodes"
 )
@@ -68,7 +69,7 @@ var copyCommands = strings.Fields("auth hello info ping time randomkey function 
 // countOthers returns the number of commands that the source has executed for
 // other clients.
 func (t *throttle) countOthers(ctx context.Context) (calls int64) {
-	all, _ := nodes.AskServing(t.from.now.Load(), func(i int) (nodes.Info, error) { return t.from.all.Info(ctx, i, "commandstats") })
+	all, _ := nodes.AskServing(t.from.now.Load(), func(i int) (serverinfo.Info, error) { return t.from.all.Info(ctx, i, "commandstats") })
 	for _, stats := range all {
 		for field := range stats {
 			name := strings.TrimPrefix(field, "cmdstat_")

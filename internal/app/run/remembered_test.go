@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/host/hosttest"
+	"slotbench/internal/redis/tuning"
 	"slotbench/targets/products"
 	"slotbench/workloads"
 )
@@ -17,7 +18,7 @@ func TestWhatIsTypedOutranksWhatIsRemembered(t *testing.T) {
 	}
 	spec.Run.Nodes = 2
 	spec.Run.Server = []string{"io-threads 2", "maxmemory 1gb"}
-	spec.Run.Recorded = &workloads.RecordedServer{Settings: map[string]string{"io-threads": "2", "maxmemory": "5"}}
+	spec.Run.Recorded = &tuning.Server{Settings: map[string]string{"io-threads": "2", "maxmemory": "5"}}
 	unconfigured := *spec
 	unconfigured.Run.Server = nil
 	for _, c := range []struct {

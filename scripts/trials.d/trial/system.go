@@ -14,7 +14,6 @@ import (
 	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
-	"slotbench/targets/nodes"
 	"slotbench/targets/redis"
 )
 
@@ -149,16 +148,16 @@ func Ask(addr string, args ...string) (resp.Value, error) {
 }
 
 // View returns the cluster's state according to one node.
-func View(addr string) (nodes.View, error) {
+func View(addr string) (clusternodes.View, error) {
 	reply, err := Ask(addr, "CLUSTER", "NODES")
 	if err != nil {
-		return nodes.View{}, err
+		return clusternodes.View{}, err
 	}
 	return clusternodes.ParseView(reply.Text, Host)
 }
 
 // Info returns the fields of a server's INFO.
-func Info(addr string) (nodes.Info, error) {
+func Info(addr string) (serverinfo.Info, error) {
 	reply, err := Ask(addr, "INFO", "everything")
 	return serverinfo.Parse(reply.Text), err
 }

@@ -14,6 +14,7 @@ import (
 	searched "slotbench/internal/app/experiment/capacity"
 	"slotbench/internal/app/experiment/sweep"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results/compare"
 	"slotbench/scripts/trials.d/trial"
 )
@@ -156,7 +157,7 @@ func (b bench) sweepAgainstVersus(ctx context.Context) (failed error) {
 		if p.Against == nil || p.Against.Interval == nil || change.Interval == nil {
 			return errors.Join(failed, fmt.Errorf("pipeline %s has no interval", p.Value))
 		}
-		arm := func(i *compare.Interval) float64 { return math.Sqrt(i.High/i.Low) - 1 }
+		arm := func(i *gate.Interval) float64 { return math.Sqrt(i.High/i.Low) - 1 }
 		tolerance := max(curveTolerance, math.Hypot(arm(p.Against.Interval), arm(change.Interval)))
 		failed = errors.Join(failed, near("valkey over redis at pipeline "+p.Value, p.Against.Value, change.Ratio, tolerance))
 		for k, curve := range found.Curves { // the machine's speed changes between commands, so these only inform

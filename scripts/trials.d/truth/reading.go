@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"slotbench/internal/app/experiment/sweep"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -115,8 +116,8 @@ func readComparison(c *compare.Comparison) (reading, error) {
 			r.doubt = cmp.Or(r.doubt, change.Note, change.Outcome)
 		}
 	}
-	for _, gate := range c.Gates {
-		r.stated[gateHolds] = exactly(yesIf(gate.Outcome == compare.Held))
+	for _, g := range c.Gates {
+		r.stated[gateHolds] = exactly(yesIf(g.Outcome == gate.Held))
 	}
 	return r, nil
 }
@@ -145,7 +146,7 @@ func readSweep(found *sweep.Result) (reading, error) {
 	return r, nil
 }
 
-func within(value float64, interval *compare.Interval, unit float64) stated {
+func within(value float64, interval *gate.Interval, unit float64) stated {
 	if interval == nil {
 		return exactly(value * unit)
 	}

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/engine"
 	"slotbench/internal/app/experiment/capacity/search"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/testkit"
 	"slotbench/results"
@@ -197,8 +198,8 @@ func (simulatedTarget) Topology(context.Context) (*slot.Topology, error) {
 	return slot.Even(slot.DefaultCount, []slot.Node{simulatedNode}), nil
 }
 
-func (simulatedTarget) Stats(context.Context) ([]targets.NodeStats, error) {
-	return []targets.NodeStats{{Addr: simulatedNode.Addr()}}, nil
+func (simulatedTarget) Stats(context.Context) ([]serverinfo.Stats, error) {
+	return []serverinfo.Stats{{Addr: simulatedNode.Addr()}}, nil
 }
 
 func (simulatedTarget) Command(context.Context, int, ...string) (string, error) {

@@ -6,8 +6,8 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // A cache is usually scaled out because it is full. Its clients then fill the new node too,
@@ -18,13 +18,13 @@ var cacheEvicted = notice.Define("new_node_evicted", notice.Warning)
 // extendsFullCache reports whether an empty node may evict while it gets some bytes from its
 // sources: one of them is full and has evicted keys, it chooses keys as they all do, and the
 // bytes would fit if no client wrote.
-func extendsFullCache(node targets.NodeStats, sources []targets.NodeStats, bytes float64) bool {
+func extendsFullCache(node serverinfo.Stats, sources []serverinfo.Stats, bytes float64) bool {
 	r := memoryfit.Of(node)
 	if left, err := r.Left(0).Get(); err != nil || left < bytes || !r.CanEvict() || r.Fatal() {
 		return false
 	}
-	differs := func(s targets.NodeStats) bool { return s.Policy != node.Policy || !memoryfit.Of(s).CanEvict() }
-	evicts := func(s targets.NodeStats) bool {
+	differs := func(s serverinfo.Stats) bool { return s.Policy != node.Policy || !memoryfit.Of(s).CanEvict() }
+	evicts := func(s serverinfo.Stats) bool {
 		return s.Evicted > 0 && memoryfit.Of(s).BelowMaxMemory(DefaultHeadroom) <= 0
 	}
 	return !slices.ContainsFunc(sources, differs) && slices.ContainsFunc(sources, evicts)
@@ -43,7 +43,7 @@ func (w *planExecutor) allowEvictions(ctx context.Context, x *Execution) (evicte
 	}
 	evicted = map[int]int64{}
 	for to, at := range x.Index {
-		var sources []targets.NodeStats
+		var sources []serverinfo.Stats
 		bytes := 0.0
 		seen := map[int]bool{}
 		for _, m := range w.left {

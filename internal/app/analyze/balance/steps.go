@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/keys/rebalance"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -162,14 +163,14 @@ func (x *Execution) limits(ctx context.Context, left []rebalance.SlotMove) (reba
 	if err != nil {
 		return rebalance.Limits{}, err
 	}
-	replicated := slices.ContainsFunc(stats, func(n targets.NodeStats) bool { return n.Copies > 0 })
+	replicated := slices.ContainsFunc(stats, func(n serverinfo.Stats) bool { return n.Copies > 0 })
 	limits := stepLimits(x.Balancer.Strategy(), x.Balancer.Limits(), x.Plan, replicated)
 	limits.Room, err = x.room(stats, left)
 	return limits, err
 }
 
 // room returns the number of bytes that each node can still receive.
-func (x *Execution) room(stats []targets.NodeStats, left []rebalance.SlotMove) (bytes []float64, err error) {
+func (x *Execution) room(stats []serverinfo.Stats, left []rebalance.SlotMove) (bytes []float64, err error) {
 	bytes = make([]float64, len(x.Index))
 	for i, at := range x.Index {
 		receives := slices.ContainsFunc(left, func(m rebalance.SlotMove) bool { return m.To == i })

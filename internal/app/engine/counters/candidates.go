@@ -6,7 +6,6 @@ import (
 
 	"slotbench/internal/redis/keyspec"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/targets"
 )
 
 // Candidates returns how many of the commands between two readings may have been requests of a
@@ -16,11 +15,11 @@ import (
 //
 // The readings are the primaries' INFO with commandstats, and the statistics of the replicas
 // that may have answered reads.
-func Candidates(before, after []serverinfo.Info, sent []string, replicasBefore, replicasAfter []targets.NodeStats) *int64 {
+func Candidates(before, after []serverinfo.Info, sent []string, replicasBefore, replicasAfter []serverinfo.Stats) *int64 {
 	if len(before) == 0 || len(before) != len(after) || len(replicasBefore) != len(replicasAfter) {
 		return nil
 	}
-	found := grown(replicasBefore, replicasAfter, func(n targets.NodeStats) int64 { return n.Hits + n.Misses })
+	found := grown(replicasBefore, replicasAfter, func(n serverinfo.Stats) int64 { return n.Hits + n.Misses })
 	if found == nil {
 		return nil
 	}

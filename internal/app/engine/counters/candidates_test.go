@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/targets"
 )
 
 func TestCandidates(t *testing.T) {
@@ -32,8 +31,8 @@ func TestCandidates(t *testing.T) {
 		"an empty reply":         {want: unknown},
 	} {
 		got := int64(unknown)
-		replica := []targets.NodeStats{{Hits: c.replicaHits}}
-		if n := Candidates(info("total=100 get=10 info=90"), info(c.after), []string{c.sent}, []targets.NodeStats{{}}, replica); n != nil {
+		replica := []serverinfo.Stats{{Hits: c.replicaHits}}
+		if n := Candidates(info("total=100 get=10 info=90"), info(c.after), []string{c.sent}, []serverinfo.Stats{{}}, replica); n != nil {
 			got = *n
 		}
 		if got != c.want {

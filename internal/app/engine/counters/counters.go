@@ -13,9 +13,9 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // Two counts agree if they differ by no more than this share, plus a few.
@@ -66,18 +66,18 @@ type Claim struct {
 
 // Compare holds a claim against the statistics of the same servers before and
 // after the measurement. If the servers' counts are unknown, the result says why.
-func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
+func Compare(c Claim, before, after []serverinfo.Stats) *results.Counters {
 	if why := discontinuity(before, after); why != "" {
 		return NotCompared(why)
 	}
-	growth := func(count func(targets.NodeStats) int64) *int64 { return grown(before, after, count) }
+	growth := func(count func(serverinfo.Stats) int64) *int64 { return grown(before, after, count) }
 	out := &results.Counters{
-		Commands: growth(func(n targets.NodeStats) int64 { return n.Commands }),
-		Expired:  growth(func(n targets.NodeStats) int64 { return n.Expired }),
+		Commands: growth(func(n serverinfo.Stats) int64 { return n.Commands }),
+		Expired:  growth(func(n serverinfo.Stats) int64 { return n.Expired }),
 	}
-	if lists.SumOf(after, func(n targets.NodeStats) int64 { return n.Hits + n.Misses }) > 0 { // some products always report 0
-		out.Hits = growth(func(n targets.NodeStats) int64 { return n.Hits })
-		out.Misses = growth(func(n targets.NodeStats) int64 { return n.Misses })
+	if lists.SumOf(after, func(n serverinfo.Stats) int64 { return n.Hits + n.Misses }) > 0 { // some products always report 0
+		out.Hits = growth(func(n serverinfo.Stats) int64 { return n.Hits })
+		out.Misses = growth(func(n serverinfo.Stats) int64 { return n.Misses })
 	}
 	alone := !c.Open && !c.Sliced && *out.Commands <= c.Commands && c.WithKeys <= c.LoadCommands+c.LockCommands
 	// A stored value comes from some server, and a proxy may send reads to any replica.
@@ -87,16 +87,16 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 	if out.Hits != nil && out.Misses != nil && !c.OtherLookups && c.Hits+c.Misses+c.Undecided > 0 {
 		out.Findings = append(out.Findings, hits(c, *out.Hits, *out.Misses, alone))
 	}
-	if accepted := growth(func(n targets.NodeStats) int64 { return n.Accepted }); accepted != nil && c.Connects > 0 {
+	if accepted := growth(func(n serverinfo.Stats) int64 { return n.Accepted }); accepted != nil && c.Connects > 0 {
 		out.Connections = accepted
 		out.Findings = append(out.Findings, connects(c, *accepted))
 	}
 	if out.Expired == nil {
 		return out
 	}
-	if evicted := growth(func(n targets.NodeStats) int64 { return n.Evicted }); evicted != nil && !c.Removes && countKeys(before) && countKeys(after) {
+	if evicted := growth(func(n serverinfo.Stats) int64 { return n.Evicted }); evicted != nil && !c.Removes && countKeys(before) && countKeys(after) {
 		held := primaryKeys(before)
-		if lists.SumOf(before, func(n targets.NodeStats) int64 { return n.Evicted }) == 0 { // keys may vanish in the warm-up too
+		if lists.SumOf(before, func(n serverinfo.Stats) int64 { return n.Evicted }) == 0 { // keys may vanish in the warm-up too
 			held = max(held, c.Preloaded)
 		}
 		left, dropped := primaryKeys(after), *out.Expired+*evicted
@@ -104,8 +104,8 @@ func Compare(c Claim, before, after []targets.NodeStats) *results.Counters {
 		out.OwnKeysVanished = found.Outcome == results.Disagrees && lacksOwnKeys(c, left+dropped, out.Findings[0].Outcome == results.Others)
 		out.Findings = append(out.Findings, found)
 	}
-	if !c.Expires && !slices.ContainsFunc(before, func(n targets.NodeStats) bool { return n.Expiring < 0 }) {
-		expiring := lists.SumOf(before, func(n targets.NodeStats) int64 { return n.Expiring })
+	if !c.Expires && !slices.ContainsFunc(before, func(n serverinfo.Stats) bool { return n.Expiring < 0 }) {
+		expiring := lists.SumOf(before, func(n serverinfo.Stats) int64 { return n.Expiring })
 		out.Findings = append(out.Findings, expirations(expiring, *out.Expired, alone))
 	}
 	return out
@@ -119,7 +119,7 @@ func NotCompared(why string) *results.Counters {
 
 // discontinuity returns why the difference of two readings is not what the
 // servers did in between, or "" if it is.
-func discontinuity(before, after []targets.NodeStats) string {
+func discontinuity(before, after []serverinfo.Stats) string {
 	const changed = "servers joined, left or changed roles"
 	if len(before) == 0 || len(before) != len(after) {
 		return changed
@@ -143,7 +143,7 @@ func discontinuity(before, after []targets.NodeStats) string {
 
 // grown returns the growth of a counter on all servers, or nil if it is unknown
 // for one of them.
-func grown(before, after []targets.NodeStats, count func(targets.NodeStats) int64) *int64 {
+func grown(before, after []serverinfo.Stats, count func(serverinfo.Stats) int64) *int64 {
 	for i := range before {
 		if count(before[i]) < 0 || count(after[i]) < count(before[i]) {
 			return nil
@@ -153,7 +153,7 @@ func grown(before, after []targets.NodeStats, count func(targets.NodeStats) int6
 }
 
 // hasUnseenReplicas reports whether the primaries may have replicas that are not among the nodes.
-func hasUnseenReplicas(nodes []targets.NodeStats) bool {
+func hasUnseenReplicas(nodes []serverinfo.Stats) bool {
 	var unseen int64
 	for _, n := range nodes {
 		switch {
@@ -169,11 +169,11 @@ func hasUnseenReplicas(nodes []targets.NodeStats) bool {
 }
 
 // countKeys reports whether every primary reports the number of its keys.
-func countKeys(nodes []targets.NodeStats) bool {
-	return !slices.ContainsFunc(nodes, func(n targets.NodeStats) bool { return !n.Replica && n.Keys < 0 })
+func countKeys(nodes []serverinfo.Stats) bool {
+	return !slices.ContainsFunc(nodes, func(n serverinfo.Stats) bool { return !n.Replica && n.Keys < 0 })
 }
 
-func primaryKeys(nodes []targets.NodeStats) (total int64) {
+func primaryKeys(nodes []serverinfo.Stats) (total int64) {
 	for _, n := range nodes {
 		if !n.Replica {
 			total += n.Keys

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 func TestCompare(t *testing.T) {
-	type stats = targets.NodeStats
+	type stats = serverinfo.Stats
 	for name, c := range map[string]struct {
 		change func(*Claim, *stats)
 		want   string // the findings that do not agree, or why there are none
@@ -64,10 +64,10 @@ func TestNoRequests(t *testing.T) {
 		"replicas unknown":      {succeeded: 1000, replicas: -1},
 		"a replica is counted":  {succeeded: 1000, replicas: 1, replicaSeen: true, want: true},
 	} {
-		reading := func(commands int64) []targets.NodeStats {
-			nodes := []targets.NodeStats{{Commands: commands, Copies: c.replicas}}
+		reading := func(commands int64) []serverinfo.Stats {
+			nodes := []serverinfo.Stats{{Commands: commands, Copies: c.replicas}}
 			if c.replicaSeen {
-				nodes = append(nodes, targets.NodeStats{Commands: commands, Replica: true})
+				nodes = append(nodes, serverinfo.Stats{Commands: commands, Replica: true})
 			}
 			return nodes
 		}
@@ -93,8 +93,8 @@ func TestWhoseKeysHaveVanished(t *testing.T) {
 	} {
 		claim := Claim{Succeeded: 1000, Commands: 1050, LoadCommands: 1000, WithKeys: 1000, OwnsKeys: true, Preloaded: 400}
 		c.change(&claim)
-		before := []targets.NodeStats{{Commands: 100, Keys: 1000}}
-		after := []targets.NodeStats{{Commands: 1110, Keys: c.left}}
+		before := []serverinfo.Stats{{Commands: 100, Keys: 1000}}
+		after := []serverinfo.Stats{{Commands: 1110, Keys: c.left}}
 		if got := Compare(claim, before, after); got.OwnKeysVanished != c.want {
 			t.Errorf("%s: %+v", name, got)
 		}

@@ -10,7 +10,6 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/load/timeline"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/targets/nodes"
 )
 
 func init() {
@@ -42,7 +41,7 @@ type persistence struct {
 // busy reports whether a server is still writing. Dragonfly has a field of its
 // own for that, because its rdb_bgsave_in_progress stays 1 after the first
 // snapshot.
-func (k *persistence) busy(info nodes.Info) bool {
+func (k *persistence) busy(info serverinfo.Info) bool {
 	if value := info[k.preferred]; value != "" {
 		return value != "0"
 	}

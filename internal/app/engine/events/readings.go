@@ -27,7 +27,7 @@ func takeWholeReading(ctx context.Context, target targetstate.Target) (r account
 }
 
 // readStats returns the statistics of the nodes that answer, and whether all do.
-func readStats(ctx context.Context, target targetstate.Target) (stats []targets.NodeStats, complete bool) {
+func readStats(ctx context.Context, target targetstate.Target) (stats []serverinfo.Stats, complete bool) {
 	ctx, cancel := context.WithTimeout(ctx, targetstate.StatsTimeout)
 	defer cancel()
 	stats, err := target.Cluster.Stats(ctx)
@@ -36,7 +36,7 @@ func readStats(ctx context.Context, target targetstate.Target) (stats []targets.
 
 // serverCPU returns the total CPU time that all nodes have used. The second
 // result is false if a node does not report its CPU time.
-func serverCPU(stats []targets.NodeStats, complete bool) (total time.Duration, known bool) {
+func serverCPU(stats []serverinfo.Stats, complete bool) (total time.Duration, known bool) {
 	for _, node := range stats {
 		if node.CPU < 0 {
 			return 0, false

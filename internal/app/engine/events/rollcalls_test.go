@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/engine/events/watch"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -31,7 +32,7 @@ func (c *pair) Command(context.Context, int, ...string) (string, error) { return
 func (c *pair) RollCall(context.Context, ...slot.Node) (members []nodes.Member) {
 	for i, role := range c.roles {
 		if role != '-' {
-			server := nodes.Replica{Node: slot.Node{Host: "ab"[i : i+1], Port: 1}}
+			server := clusternodes.Replica{Node: slot.Node{Host: "ab"[i : i+1], Port: 1}}
 			members = append(members, nodes.Member{Replica: server, Primary: role == 'p', Up: true, Refused: role == '!'})
 		}
 	}

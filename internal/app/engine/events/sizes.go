@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -59,7 +60,7 @@ func (t *Timeline) MeasureSlots(ctx context.Context) (notices notice.List) {
 	return notices
 }
 
-func memoryOf(stats []targets.NodeStats) (m nodesMemory) {
+func memoryOf(stats []serverinfo.Stats) (m nodesMemory) {
 	for _, node := range stats {
 		m.usedBytes += max(0, node.UsedBytes)
 		m.evicted += max(0, node.Evicted)
@@ -69,7 +70,7 @@ func memoryOf(stats []targets.NodeStats) (m nodesMemory) {
 
 // sizesForMover returns the sizes from before the load, or nil. On somebody's cluster, the mover must
 // still find a key that has become too large to move, so any key may have all that the nodes have gained.
-func (t *Timeline) sizesForMover(now []targets.NodeStats) map[slot.Slot]targets.SlotSize {
+func (t *Timeline) sizesForMover(now []serverinfo.Stats) map[slot.Slot]targets.SlotSize {
 	if len(t.measured) == 0 {
 		return nil
 	}

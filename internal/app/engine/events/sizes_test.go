@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes"
@@ -41,15 +42,15 @@ func TestMovedBytes(t *testing.T) {
 func TestSlotsAreExaminedAgainIfAKeyMayHaveGrown(t *testing.T) {
 	before := slotSizes{sizes: map[slot.Slot]targets.SlotSize{1: {Keys: 1, LargestBytes: 100}}, memory: nodesMemory{usedBytes: 1e9, evicted: 5}}
 	for name, c := range map[string]struct {
-		now      targets.NodeStats
+		now      serverinfo.Stats
 		examined bool
 	}{
-		"unchanged":      {targets.NodeStats{UsedBytes: 1e9, Evicted: 5}, false},
-		"memory grew":    {targets.NodeStats{UsedBytes: 2e9, Evicted: 5}, true},
-		"a cache evicts": {targets.NodeStats{UsedBytes: 1e9, Evicted: 6}, true},
+		"unchanged":      {serverinfo.Stats{UsedBytes: 1e9, Evicted: 5}, false},
+		"memory grew":    {serverinfo.Stats{UsedBytes: 2e9, Evicted: 5}, true},
+		"a cache evicts": {serverinfo.Stats{UsedBytes: 1e9, Evicted: 6}, true},
 	} {
 		line := Timeline{measured: []slotSizes{before}}
-		if got := line.sizesForMover([]targets.NodeStats{c.now})[1]; (got.LargestBytes >= nodes.BigKeyBytes) != c.examined {
+		if got := line.sizesForMover([]serverinfo.Stats{c.now})[1]; (got.LargestBytes >= nodes.BigKeyBytes) != c.examined {
 			t.Errorf("%s: the mover is told %+v", name, got)
 		}
 	}

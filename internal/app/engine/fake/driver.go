@@ -9,6 +9,7 @@ import (
 
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets"
 )
 
@@ -118,7 +119,7 @@ func (d *Driver) serve(r *request.Request) (blocked time.Duration) {
 }
 
 // execute runs a command on the keys of a node.
-func (c *Cluster) execute(frame []byte, held map[string]string, counters *targets.NodeStats) request.Status {
+func (c *Cluster) execute(frame []byte, held map[string]string, counters *serverinfo.Stats) request.Status {
 	var reader resp.CommandReader
 	words, _, err := reader.Next(frame, make([][]byte, 0, 3))
 	if err != nil {

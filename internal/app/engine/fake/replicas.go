@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets"
 )
 
@@ -25,7 +26,7 @@ func (c *Cluster) Replicas(context.Context) ([]targets.Replica, error) {
 }
 
 // Standby implements targets.StandbyReporter.
-func (c *Cluster) Standby(context.Context) (all []targets.NodeStats, _ error) {
+func (c *Cluster) Standby(context.Context) (all []serverinfo.Stats, _ error) {
 	c.Lock()
 	defer c.Unlock()
 	for i, replica := range c.replicas() {

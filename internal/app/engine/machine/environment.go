@@ -39,7 +39,7 @@ func Describe() results.Environment {
 
 // OfServer returns what a server's process may use of this machine. It returns nil if that
 // is unknown, or the same as for this process.
-func OfServer(pid int) *results.Machine {
+func OfServer(pid int) *host.Machine {
 	if pid <= 0 {
 		return nil
 	}

@@ -8,9 +8,9 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // Tolerance says how far an imitation may be from its original without a notice.
@@ -99,7 +99,7 @@ func CostOf(rec Counts, m *Measurement) traffic.Cost {
 		return count
 	}
 	c.Commands = ofLoad(*counted.Commands, after.Commands-before.Commands)
-	reads := func(n targets.NodeStats) int64 { return n.SocketReads }
+	reads := func(n serverinfo.Stats) int64 { return n.SocketReads }
 	if grown := lists.SumOf(m.After.Nodes, reads) - lists.SumOf(m.Before.Nodes, reads); grown > 0 {
 		c.SocketReads = ofLoad(grown, after.SocketReads-before.SocketReads)
 	}

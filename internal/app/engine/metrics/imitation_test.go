@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"slotbench/internal/load/traffic"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // TestCostLacksTheOverhead has 50 reads with one hit, and two renewals of a lock.
@@ -15,8 +15,8 @@ func TestCostLacksTheOverhead(t *testing.T) {
 	rec.Totals.Requests = 50
 	rec.Totals.BytesIn = 7 // without the protocol
 	m := &Measurement{
-		Before: Snapshot{Nodes: []targets.NodeStats{{SocketReads: 100}}, Overhead: Overhead{4, 1, 1}},
-		After:  Snapshot{Nodes: []targets.NodeStats{{SocketReads: 153}}, Overhead: Overhead{12, 3, 3}},
+		Before: Snapshot{Nodes: []serverinfo.Stats{{SocketReads: 100}}, Overhead: Overhead{4, 1, 1}},
+		After:  Snapshot{Nodes: []serverinfo.Stats{{SocketReads: 153}}, Overhead: Overhead{12, 3, 3}},
 	}
 	want := traffic.Cost{Requests: 50, Commands: 50, BytesIn: -1, BytesOut: -1, SocketReads: 50, Hits: 1, Misses: 49}
 	if got := CostOf(rec, m); got != want {

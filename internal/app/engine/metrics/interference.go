@@ -5,17 +5,17 @@ import (
 
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/results"
 	"slotbench/results/tables"
-	"slotbench/targets"
 )
 
 // interference lists activities of servers that affect their latencies. For
 // each activity, it holds a function that returns how often it occurred, and
 // the text of a warning.
 var interference = []struct {
-	count           func(targets.NodeStats) int64 // occurrences since the server started; negative: unknown
+	count           func(serverinfo.Stats) int64 // occurrences since the server started; negative: unknown
 	kind            notice.Kind
 	text            string // its format, given the node's address and the counted noun
 	noun            string
@@ -24,7 +24,7 @@ var interference = []struct {
 	normalForCache  bool            // the activity is normal where evictions are expected
 }{
 	{
-		count:  func(n targets.NodeStats) int64 { return n.ForkedSaves },
+		count:  func(n serverinfo.Stats) int64 { return n.ForkedSaves },
 		kind:   serverForked,
 		text:   "node %s made %s in the measurement (RDB, AOF rewrite, full sync or atomic migration): this affects the latencies",
 		noun:   "fork",
@@ -33,14 +33,14 @@ var interference = []struct {
 		followsFailover: true,
 	},
 	{
-		count:          func(n targets.NodeStats) int64 { return n.Evicted },
+		count:          func(n serverinfo.Stats) int64 { return n.Evicted },
 		kind:           serverEvicted,
 		text:           "node %s evicted %s in the measurement",
 		noun:           "key",
 		normalForCache: true,
 	},
 	{
-		count: func(n targets.NodeStats) int64 { return n.FullSyncs },
+		count: func(n serverinfo.Stats) int64 { return n.FullSyncs },
 		kind:  serverFullSync,
 		text:  "node %s sent %s a full copy in the measurement: this affects the latencies",
 		noun:  "replica",
@@ -48,7 +48,7 @@ var interference = []struct {
 		followsFailover: true,
 	},
 	{
-		count:  func(n targets.NodeStats) int64 { return n.AOFRewrites },
+		count:  func(n serverinfo.Stats) int64 { return n.AOFRewrites },
 		kind:   serverRewroteAOF,
 		text:   "node %s made %s of its append-only file in the measurement: this affects the latencies",
 		noun:   "rewrite",
@@ -59,7 +59,7 @@ var interference = []struct {
 	{
 		// The counter does not tell the cause. Beside maxclients, protected mode rejects the
 		// connections that clients have given up while the server was frozen.
-		count: func(n targets.NodeStats) int64 { return n.Rejected },
+		count: func(n serverinfo.Stats) int64 { return n.Rejected },
 		kind:  connectionsRejected,
 		text:  "node %s rejected %s in the measurement (rejected_connections)",
 		noun:  "connection",
@@ -73,7 +73,7 @@ const stealWarning = 0.02
 // Interference warns if the servers or the machine did other work during the
 // measurement. It does not count what the run's own events or a failover caused; eventsOn returns
 // how many events with a trait were carried out on a node.
-func (r Run) Interference(before, after []targets.NodeStats, stealShare float64, events []results.Event,
+func (r Run) Interference(before, after []serverinfo.Stats, stealShare float64, events []results.Event,
 	eventsOn func(node int, trait timeline.Traits) int64,
 ) (notices notice.List) {
 	for i, node := range before {
@@ -102,9 +102,9 @@ func (r Run) Interference(before, after []targets.NodeStats, stealShare float64,
 }
 
 // Evictions counts the evictions of a run, given the nodes before and after its measurement. It returns nil if there were none.
-func (r Run) Evictions(before, after []targets.NodeStats) *results.Evictions {
+func (r Run) Evictions(before, after []serverinfo.Stats) *results.Evictions {
 	var counted results.Evictions
-	r.Target.Evictions(before, func(_ targets.NodeStats, keys int64) { counted.Before += keys })
+	r.Target.Evictions(before, func(_ serverinfo.Stats, keys int64) { counted.Before += keys })
 	for i := range min(len(before), len(after)) {
 		if after[i].Addr != "" && before[i].Evicted >= 0 {
 			counted.Measured += max(0, after[i].Evicted-before[i].Evicted)

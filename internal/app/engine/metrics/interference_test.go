@@ -7,14 +7,14 @@ import (
 	"slotbench/results"
 
 	"slotbench/internal/load/timeline"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 func TestInterferenceIsNoted(t *testing.T) {
-	before := targets.NodeStats{Addr: "a:1", ForkedSaves: 1, Evicted: -1, FullSyncs: 2, AOFRewrites: 0, Rejected: 5}
-	after := targets.NodeStats{Addr: "a:1", ForkedSaves: 2, Evicted: 7, FullSyncs: 2, AOFRewrites: 3, Rejected: 4}
+	before := serverinfo.Stats{Addr: "a:1", ForkedSaves: 1, Evicted: -1, FullSyncs: 2, AOFRewrites: 0, Rejected: 5}
+	after := serverinfo.Stats{Addr: "a:1", ForkedSaves: 2, Evicted: 7, FullSyncs: 2, AOFRewrites: 3, Rejected: 4}
 	none := func(int, timeline.Traits) int64 { return 0 }
-	c := Run{}.Interference([]targets.NodeStats{before, before}, []targets.NodeStats{after, {}}, 0, nil, none)
+	c := Run{}.Interference([]serverinfo.Stats{before, before}, []serverinfo.Stats{after, {}}, 0, nil, none)
 	if len(c) != 2 || !c.Has(serverForked) || !c.Has(serverRewroteAOF) || !strings.Contains(c[1].Text, "3") {
 		t.Errorf("%+v", c)
 	}
@@ -24,7 +24,7 @@ func TestInterferenceIsNoted(t *testing.T) {
 		}
 		return 0
 	}
-	c = Run{}.Interference([]targets.NodeStats{before}, []targets.NodeStats{{Addr: "a:1", ForkedSaves: 2}}, 0, nil, oneSave)
+	c = Run{}.Interference([]serverinfo.Stats{before}, []serverinfo.Stats{{Addr: "a:1", ForkedSaves: 2}}, 0, nil, oneSave)
 	if len(c) != 0 {
 		t.Errorf("got warnings %+v for a snapshot that the run requested; want none", c)
 	}
@@ -32,7 +32,7 @@ func TestInterferenceIsNoted(t *testing.T) {
 
 func TestRejectedConnectionsGetNoCause(t *testing.T) {
 	none := func(int, timeline.Traits) int64 { return 0 }
-	c := Run{}.Interference([]targets.NodeStats{{Addr: "a:1"}}, []targets.NodeStats{{Addr: "a:1", Rejected: 7}}, 0, nil, none)
+	c := Run{}.Interference([]serverinfo.Stats{{Addr: "a:1"}}, []serverinfo.Stats{{Addr: "a:1", Rejected: 7}}, 0, nil, none)
 	if !c.Has(connectionsRejected) || !strings.Contains(c[0].Text, "7 connections") || strings.Contains(c[0].Text, "maxclients") {
 		t.Errorf("%+v", c)
 	}
@@ -40,8 +40,8 @@ func TestRejectedConnectionsGetNoCause(t *testing.T) {
 
 func TestTheFullSyncAfterAFailoverIsNoInterference(t *testing.T) {
 	none := func(int, timeline.Traits) int64 { return 0 }
-	before := []targets.NodeStats{{Addr: "a:1"}, {Addr: "b:1"}}
-	after := []targets.NodeStats{{Addr: "a:1", ForkedSaves: 1, FullSyncs: 1}, {Addr: "b:1", ForkedSaves: 1}}
+	before := []serverinfo.Stats{{Addr: "a:1"}, {Addr: "b:1"}}
+	after := []serverinfo.Stats{{Addr: "a:1", ForkedSaves: 1, FullSyncs: 1}, {Addr: "b:1", ForkedSaves: 1}}
 	got := Run{}.Interference(before, after, 0, []results.Event{{Target: "a:1", Successor: "c:1"}}, none).Texts()
 	if len(got) != 1 || !strings.Contains(got[0], "node b:1") {
 		t.Errorf("got %q, want only the fork of the other node", got)
@@ -49,8 +49,8 @@ func TestTheFullSyncAfterAFailoverIsNoInterference(t *testing.T) {
 }
 
 func TestEvictionsAreCountedBeforeAndInTheMeasurement(t *testing.T) {
-	nodes := func(a, b int64) []targets.NodeStats {
-		return []targets.NodeStats{{Addr: "a:1", Evicted: a}, {Addr: "b:1", Evicted: b}, {Addr: "c:1", Evicted: -1}}
+	nodes := func(a, b int64) []serverinfo.Stats {
+		return []serverinfo.Stats{{Addr: "a:1", Evicted: a}, {Addr: "b:1", Evicted: b}, {Addr: "c:1", Evicted: -1}}
 	}
 	var r Run
 	r.Target.Before = nodes(100, 0)

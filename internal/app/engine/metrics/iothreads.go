@@ -3,13 +3,13 @@ package metrics
 import (
 	"time"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // IOThreads returns what the I/O threads of the busiest node did between two readings. It returns nil
 // if the servers have none, or do not count their work. ioThreads includes the main thread.
-func IOThreads(before, after []targets.NodeStats, ioThreads int, ramp time.Duration) (busiest *results.IOThreads) {
+func IOThreads(before, after []serverinfo.Stats, ioThreads int, ramp time.Duration) (busiest *results.IOThreads) {
 	if ioThreads < 2 {
 		return nil
 	}

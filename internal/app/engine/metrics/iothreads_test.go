@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/targets"
 )
 
 func TestIOThreads(t *testing.T) {
@@ -14,13 +13,13 @@ func TestIOThreads(t *testing.T) {
 		reference = redis + "slotbench_version:1\r\n"
 		valkey    = redis + "valkey_version:9.1.0\r\nused_active_time_io_thread_1:0.25\r\nused_active_time_io_thread_2:0.000000\r\n"
 	)
-	node := func(info string, writes, threaded int) targets.NodeStats {
+	node := func(info string, writes, threaded int) serverinfo.Stats {
 		info += fmt.Sprintf("total_writes_processed:%d\r\nio_threaded_writes_processed:%d\r\n", writes, threaded)
 		stats := serverinfo.Parse(info).Stats(0)
 		stats.Addr = "node"
 		return stats
 	}
-	type nodes = []targets.NodeStats
+	type nodes = []serverinfo.Stats
 	for name, c := range map[string]struct {
 		before, after nodes
 		want          string

@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/engine/runconfig"
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
 	"slotbench/targets"
 	"slotbench/workloads"
@@ -20,7 +21,7 @@ import (
 
 // Snapshot holds the statistics of the nodes and the machine at one moment.
 type Snapshot struct {
-	Nodes []targets.NodeStats
+	Nodes []serverinfo.Stats
 	At    time.Time             // when Nodes were read
 	Slots [][]targets.SlotStats // nil: the target has no statistics by slot
 	Host  machine.Usage
@@ -52,11 +53,11 @@ type Measurement struct {
 	Tally         request.Tally
 	Result        results.Result
 	Before, After Snapshot
-	AfterErr      error               // set if a node did not answer
-	Standby       []targets.NodeStats // statistics of the replicas before the load
-	Unloaded      []targets.NodeStats // statistics of the nodes before the preload, with the run's locks
-	Preloaded     []targets.NodeStats // and those after it, before the load's clients connected; or nil
-	DriverNodes   []string            // addresses of the nodes, in the order in which the driver numbers them
+	AfterErr      error              // set if a node did not answer
+	Standby       []serverinfo.Stats // statistics of the replicas before the load
+	Unloaded      []serverinfo.Stats // statistics of the nodes before the preload, with the run's locks
+	Preloaded     []serverinfo.Stats // and those after it, before the load's clients connected; or nil
+	DriverNodes   []string           // addresses of the nodes, in the order in which the driver numbers them
 }
 
 // Run describes the run that was measured. Its methods return parts of the record,

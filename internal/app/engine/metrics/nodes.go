@@ -7,6 +7,7 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -52,7 +53,7 @@ func (r Run) Nodes(nodes []results.Node, m *Measurement, hasBeenDown func(node i
 		} else {
 			n.Keys = -1
 		}
-		if filled := lists.Find(m.Preloaded, func(s *targets.NodeStats) bool { return s.Addr == n.Addr }); filled != nil {
+		if filled := lists.Find(m.Preloaded, func(s *serverinfo.Stats) bool { return s.Addr == n.Addr }); filled != nil {
 			n.PreloadGrowth = growth(m.Unloaded, *filled, r.Target.About.Launched)
 		}
 	}
@@ -60,7 +61,7 @@ func (r Run) Nodes(nodes []results.Node, m *Measurement, hasBeenDown func(node i
 }
 
 // fillNode records the statistics of a node that still answers.
-func fillNode(n *results.Node, before, after targets.NodeStats) {
+func fillNode(n *results.Node, before, after serverinfo.Stats) {
 	n.Keys = after.Keys
 	if before.CPU >= 0 && after.CPU >= before.CPU {
 		n.CPUSeconds = new((after.CPU - before.CPU).Seconds())
@@ -128,7 +129,7 @@ func (r Run) Replicas(m *Measurement, replicas []targets.Replica, primaries []re
 // joinedFrom returns a node's statistics at the start of the measurement, for a
 // node that joined later. Those of a promoted replica come from m.Standby. A
 // server that was launched later begins with empty statistics.
-func (r Run) joinedFrom(m *Measurement, addr string) targets.NodeStats {
+func (r Run) joinedFrom(m *Measurement, addr string) serverinfo.Stats {
 	for _, s := range m.Standby {
 		if s.Addr == addr {
 			s.Commands = -1 // a replica also counts the commands that it received from its primary
@@ -136,15 +137,15 @@ func (r Run) joinedFrom(m *Measurement, addr string) targets.NodeStats {
 		}
 	}
 	if r.Target.About.Launched {
-		return targets.NodeStats{}
+		return serverinfo.Stats{}
 	}
-	return targets.NodeStats{Commands: -1, CPU: -1}
+	return serverinfo.Stats{Commands: -1, CPU: -1}
 }
 
 // growth returns the keys and the memory that a node has gained since the
 // statistics in before were read, or nil if that is unknown.
-func growth(before []targets.NodeStats, after targets.NodeStats, launched bool) *results.Growth {
-	empty := lists.Find(before, func(n *targets.NodeStats) bool { return n.Addr == after.Addr })
+func growth(before []serverinfo.Stats, after serverinfo.Stats, launched bool) *results.Growth {
+	empty := lists.Find(before, func(n *serverinfo.Stats) bool { return n.Addr == after.Addr })
 	if empty == nil || empty.Keys < 0 || after.Keys < 0 {
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -29,12 +30,12 @@ func (r Run) CountPreloaded(ctx context.Context, lockKeys []string) (notices not
 	}
 	before, uncounted := r.Target.Others.Counted().Get()
 	held, want := targetstate.TotalKeys(stats), before+r.Workload.Preloaded()+int64(len(lockKeys))
-	counted := uncounted == nil && !slices.ContainsFunc(stats, func(node targets.NodeStats) bool { return node.Keys < 0 && !node.Replica })
+	counted := uncounted == nil && !slices.ContainsFunc(stats, func(node serverinfo.Stats) bool { return node.Keys < 0 && !node.Replica })
 	// The keys of others come and go.
 	if counted && (held > want && before == 0 || held < want-before && !r.Workload.PreloadExpires()) {
 		notices.Addf(miscounted, "after the preload the nodes hold %d keys, not %d", held, want)
 	}
-	r.Target.Evictions(stats, func(node targets.NodeStats, keys int64) {
+	r.Target.Evictions(stats, func(node serverinfo.Stats, keys int64) {
 		notices.Addf(evicted, "node %s evicted %d keys in the preload: its memory is too small for the data", node.Addr, keys)
 	})
 	return notices, nil

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"slotbench/internal/base/known"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets"
 	"slotbench/workloads"
 )
@@ -15,8 +16,8 @@ type holding struct {
 	keys int64
 }
 
-func (h holding) Stats(context.Context) ([]targets.NodeStats, error) {
-	return []targets.NodeStats{{Keys: h.keys}}, nil
+func (h holding) Stats(context.Context) ([]serverinfo.Stats, error) {
+	return []serverinfo.Stats{{Keys: h.keys}}, nil
 }
 
 func TestKeysOfOthersMayChangeDuringThePreload(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // throttledShare is the share of a quota's periods from which throttling can decide the p99.
@@ -24,7 +24,7 @@ type nodeQuota struct {
 
 // ReadQuotas reads the quotas that the servers have for themselves. One that also holds
 // the load generator back is noise, and part of the record's environment.
-func ReadQuotas(s host.System, nodes []targets.NodeStats) (all Quotas) {
+func ReadQuotas(s host.System, nodes []serverinfo.Stats) (all Quotas) {
 	own := s.Quotas(host.Self)
 	for _, node := range nodes {
 		if node.PID <= 0 {
@@ -40,10 +40,10 @@ func ReadQuotas(s host.System, nodes []targets.NodeStats) (all Quotas) {
 }
 
 // ReadClientQuotas reads the quotas that the load generator shares with no server.
-func ReadClientQuotas(s host.System, nodes []targets.NodeStats) (all Quotas) {
+func ReadClientQuotas(s host.System, nodes []serverinfo.Stats) (all Quotas) {
 	for _, q := range s.Quotas(host.Self) {
 		same := func(other host.Quota) bool { return other.Group == q.Group }
-		shares := func(n targets.NodeStats) bool { return n.PID > 0 && slices.ContainsFunc(s.Quotas(n.PID), same) }
+		shares := func(n serverinfo.Stats) bool { return n.PID > 0 && slices.ContainsFunc(s.Quotas(n.PID), same) }
 		if !slices.ContainsFunc(nodes, shares) {
 			all = append(all, nodeQuota{Quota: q})
 		}
@@ -93,7 +93,7 @@ func Throttled(notices notice.List, phase string) bool {
 
 // Polling warns if the servers' CPU time includes I/O threads that busy-waited. The
 // active time does not replace it: that is wall time, which other products do not report.
-func Polling(before, after []targets.NodeStats) notice.List {
+func Polling(before, after []serverinfo.Stats) notice.List {
 	polled := false
 	var cpu, active time.Duration
 	for i, node := range after[:min(len(before), len(after))] {

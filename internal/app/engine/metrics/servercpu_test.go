@@ -8,7 +8,6 @@ import (
 
 	"slotbench/internal/base/host/hosttest"
 	"slotbench/internal/redis/serverinfo"
-	"slotbench/targets"
 )
 
 func TestThrottling(t *testing.T) {
@@ -24,7 +23,7 @@ func TestThrottling(t *testing.T) {
 				"proc/7/cgroup":       {Data: []byte("0::/pod/redis")},
 				"g/pod/cpu.max":       {Data: []byte("2000 100000")},
 				"g/pod/cpu.stat":      {Data: fmt.Append(nil, "nr_throttled ", periods)},
-			}), []targets.NodeStats{{}, {PID: 7}})
+			}), []serverinfo.Stats{{}, {PID: 7}})
 		}
 		if got := read(500+c.periods).Throttling(read(500), 100*time.Second, "a test", nil); Throttled(got, "a test") != c.noticed || Throttled(got, "another") {
 			t.Errorf("%+v: got %v", c, got)
@@ -45,7 +44,7 @@ func TestClientQuota(t *testing.T) {
 				"proc/7/cgroup":       {Data: []byte("0::" + c.serverGroup)},
 				"g/pod/cpu.max":       {Data: []byte("2000 100000")},
 				"g/pod/cpu.stat":      {Data: fmt.Append(nil, "nr_throttled ", periods)},
-			}), []targets.NodeStats{{}, {PID: 7}})
+			}), []serverinfo.Stats{{}, {PID: 7}})
 		}
 		if got := read(c.periods).UsedUp(read(0), 100*time.Second); got != c.usedUp {
 			t.Errorf("%+v: got %t", c, got)
@@ -60,8 +59,8 @@ func TestPolling(t *testing.T) {
 		"redis_version:7.0.15\r\nio_threaded_writes_processed:9": true,
 		"redis_version:8.0.0\r\nio_threaded_writes_processed:9":  false,
 	} {
-		after := targets.NodeStats{PolledIO: serverinfo.Parse(text).PolledIO(), CPU: time.Second}
-		if got := Polling([]targets.NodeStats{{PolledIO: 5}}, []targets.NodeStats{after}); got.Has(ioThreadsPoll) != want {
+		after := serverinfo.Stats{PolledIO: serverinfo.Parse(text).PolledIO(), CPU: time.Second}
+		if got := Polling([]serverinfo.Stats{{PolledIO: 5}}, []serverinfo.Stats{after}); got.Has(ioThreadsPoll) != want {
 			t.Errorf("%q: got %v", text, got)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 	"slotbench/workloads"
 )
 
@@ -17,7 +17,7 @@ import (
 // least a tenth is missing, and otherwise nil. stats are the nodes' statistics of that moment,
 // and locks is the number of keys that hold the run's locks. If the nodes cannot tell, it is the
 // number that a preload for steadyRate leaves.
-func (s *Statement) KeysAtStart(stats []targets.NodeStats, locks int, steadyRate float64) *int64 {
+func (s *Statement) KeysAtStart(stats []serverinfo.Stats, locks int, steadyRate float64) *int64 {
 	w := s.run.Workload
 	if w.Preloaded() == 0 {
 		return nil
@@ -36,10 +36,10 @@ func (s *Statement) manyAreMissing(alive int64) bool { return 10*alive <= 9*s.ru
 
 // countOwn returns the keys on the primaries, without the locks and those that others had before
 // the run. Reused keys cannot be told from those of others, so with --reuse all keys count.
-func (s *Statement) countOwn(stats []targets.NodeStats, locks int) (keys int64, counted bool) {
+func (s *Statement) countOwn(stats []serverinfo.Stats, locks int) (keys int64, counted bool) {
 	r := s.run
-	primaries := slices.DeleteFunc(slices.Clone(stats), func(n targets.NodeStats) bool { return n.Replica })
-	if len(primaries) == 0 || slices.ContainsFunc(primaries, func(n targets.NodeStats) bool { return n.Keys < 0 || n.Addr == "" }) {
+	primaries := slices.DeleteFunc(slices.Clone(stats), func(n serverinfo.Stats) bool { return n.Replica })
+	if len(primaries) == 0 || slices.ContainsFunc(primaries, func(n serverinfo.Stats) bool { return n.Keys < 0 || n.Addr == "" }) {
 		return 0, false
 	}
 	keys = targetstate.TotalKeys(primaries) - int64(locks)

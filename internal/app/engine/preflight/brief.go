@@ -5,8 +5,8 @@ import (
 
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // Cores is what --cores has chosen.
@@ -66,7 +66,7 @@ func (s *Statement) Brief() (b Brief, enough bool) {
 		b.Facts = append(b.Facts, Fact{"clients", human.Count(int64(s.Connections()))})
 	}
 	b.Memory = human.Bytes(lists.SumOf(s.Memory.planned, need.total))
-	if limit := lists.SumOf(s.run.Target.Before, func(n targets.NodeStats) int64 { return n.LimitBytes }); limit > 0 {
+	if limit := lists.SumOf(s.run.Target.Before, func(n serverinfo.Stats) int64 { return n.LimitBytes }); limit > 0 {
 		b.MaxMemory = human.Bytes(limit)
 	}
 	b.Facts = append(b.Facts, s.facts()...)

@@ -10,7 +10,7 @@ import (
 	"slotbench/internal/base/notice"
 	"slotbench/internal/load/clients"
 	"slotbench/internal/redis/memoryfit"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // connectionsMargin is the factor by which a search stays below each limit on connections. The
@@ -50,7 +50,7 @@ const observerConnections = 2
 const eventConnections = 3
 
 // freeConnections returns how many more connections a node with a known limit accepts.
-func (r *Run) freeConnections(node targets.NodeStats) int64 {
+func (r *Run) freeConnections(node serverinfo.Stats) int64 {
 	busLinks := node.BusLinks
 	if busLinks < 0 {
 		busLinks = int64(2 * max(0, len(r.Target.Topology.Nodes)-1))
@@ -62,11 +62,11 @@ func (r *Run) freeConnections(node targets.NodeStats) int64 {
 // depends on a pool of unknown size. A search for the peak lowers its connections by itself.
 func (s *Statement) checkClients() {
 	r := s.run
-	limited := lists.Where(r.Target.Before, func(node targets.NodeStats) bool { return node.MaxClients > 0 })
+	limited := lists.Where(r.Target.Before, func(node serverinfo.Stats) bool { return node.MaxClients > 0 })
 	if !s.Shared || s.ofBenchmarks || r.RaisesConnections || len(limited) == 0 {
 		return
 	}
-	fullest := slices.MinFunc(limited, func(a, b targets.NodeStats) int { return cmp.Compare(r.freeConnections(a), r.freeConnections(b)) })
+	fullest := slices.MinFunc(limited, func(a, b serverinfo.Stats) int { return cmp.Compare(r.freeConnections(a), r.freeConnections(b)) })
 	free := r.freeConnections(fullest)
 	besidesLoad := int64(r.receiverLinks()/max(1, len(r.Target.Topology.Nodes)) + observerConnections)
 	if len(r.Events) > 0 && r.Target.IsCluster() {
@@ -151,7 +151,7 @@ func (s *Statement) hasRoomFor(connections int) bool {
 	run := *s.run
 	run.Connections = connections
 	run.Reservations = nil
-	unknown := func(node targets.NodeStats) bool {
+	unknown := func(node serverinfo.Stats) bool {
 		_, err := memoryfit.Of(node).Left(0).Get()
 		return err != nil
 	}

@@ -4,15 +4,15 @@ import (
 	"testing"
 
 	"slotbench/internal/redis/memoryfit"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 func TestAFastPreloadIsNoReasonToStop(t *testing.T) {
-	using := func(megabytes int64) targets.NodeStats {
-		return targets.NodeStats{Addr: "a:1", LimitBytes: 200e6, UsedBytes: megabytes * 1e6, Policy: "noeviction"}
+	using := func(megabytes int64) serverinfo.Stats {
+		return serverinfo.Stats{Addr: "a:1", LimitBytes: 200e6, UsedBytes: megabytes * 1e6, Policy: "noeviction"}
 	}
 	m := &Memory{
-		run: &Run{}, shared: true, estimate: &estimate{before: []targets.NodeStats{using(5)}},
+		run: &Run{}, shared: true, estimate: &estimate{before: []serverinfo.Stats{using(5)}},
 		budget: make([]memoryfit.Budget, 1), planned: []need{{preload: 65e6}},
 	}
 	for _, c := range []struct {

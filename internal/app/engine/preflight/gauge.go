@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // maxGaugeStep is the largest number of requests between two readings of a Gauge.
@@ -16,7 +16,7 @@ const maxGaugeStep = 4096
 // requests of the step before it, and is expected to take at most half of the headroom.
 type Gauge struct {
 	memory     *Memory
-	last       []targets.NodeStats // at the beginning of the step
+	last       []serverinfo.Stats // at the beginning of the step
 	step, left int
 	perRequest []float64 // growth in the last complete step, by node
 }

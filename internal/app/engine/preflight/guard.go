@@ -22,8 +22,8 @@ import (
 	"slotbench/internal/app"
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 	"slotbench/targets/admin"
 	"slotbench/workloads"
 )
@@ -39,7 +39,7 @@ const (
 
 // guards reports whether some node has a memory limit that the run must stay below.
 func (m *Memory) guards() bool {
-	return slices.ContainsFunc(m.before, func(node targets.NodeStats) bool {
+	return slices.ContainsFunc(m.before, func(node serverinfo.Stats) bool {
 		return (node.LimitBytes > 0 || memoryfit.Of(node).Tight()) && m.protects(node)
 	})
 }
@@ -50,8 +50,8 @@ func (m *Memory) HasBudget() bool { return m.worst == nil && m.guards() }
 // Watch watches the nodes that the run must not fill, until stop is called. If a node
 // evicts keys or runs low on memory, Watch calls full(err).
 func (m *Memory) Watch(ctx context.Context, full func(error)) (stop func()) {
-	limited := func(node targets.NodeStats) bool { return node.LimitBytes != 0 }
-	tight := slices.ContainsFunc(m.before, func(node targets.NodeStats) bool { return memoryfit.Of(node).Tight() })
+	limited := func(node serverinfo.Stats) bool { return node.LimitBytes != 0 }
+	tight := slices.ContainsFunc(m.before, func(node serverinfo.Stats) bool { return memoryfit.Of(node).Tight() })
 	switch {
 	case slices.ContainsFunc(m.before, m.protects) && (tight || slices.ContainsFunc(m.before, limited)):
 		return admin.WatchRoom(ctx, m.before, m.stats, m.crowding, full)
@@ -62,14 +62,14 @@ func (m *Memory) Watch(ctx context.Context, full func(error)) (stop func()) {
 }
 
 // crowding is memoryfit.Crowding, except that growth within the statement is no reason to stop.
-func (m *Memory) crowding(before, last, now targets.NodeStats) string {
+func (m *Memory) crowding(before, last, now serverinfo.Stats) string {
 	if m.bounded {
 		last.OSFreeBytes = now.OSFreeBytes
 	}
 	if !m.protects(before) {
 		return memoryfit.Exhausted(last, now)
 	}
-	i := slices.IndexFunc(m.before, func(node targets.NodeStats) bool { return node.Addr == now.Addr })
+	i := slices.IndexFunc(m.before, func(node serverinfo.Stats) bool { return node.Addr == now.Addr })
 	if i >= 0 {
 		m.renewBudget(i, now)
 	}
@@ -149,19 +149,19 @@ func (m *Memory) Allowance(ctx context.Context, planned, perSec float64) (reques
 
 // roomOf returns the room of a node, with its share of the memory that it has in common
 // with others, which the load fills at the same time.
-func (m *Memory) roomOf(node targets.NodeStats) memoryfit.Room {
+func (m *Memory) roomOf(node serverinfo.Stats) memoryfit.Room {
 	node.OSFreeBytes /= int64(memoryfit.Sharers(node, m.before))
 	return memoryfit.Of(node)
 }
 
 // unconnected returns the memory of those of the load's connections to a node that
 // are not open yet.
-func (m *Memory) unconnected(now targets.NodeStats, node int) float64 {
+func (m *Memory) unconnected(now serverinfo.Stats, node int) float64 {
 	opened := float64(max(0, now.Accepted-m.before[node].Accepted))
 	return max(0, m.connections-opened) * connectionBytes
 }
 
-func stoppedRemedy(node targets.NodeStats) string {
+func stoppedRemedy(node serverinfo.Stats) string {
 	if mayEvict(node) {
 		return "send fewer or smaller writes, or add --allow-eviction to let the node evict keys, also yours"
 	}
@@ -172,9 +172,9 @@ func stoppedRemedy(node targets.NodeStats) string {
 // may still be in flight, and values take more memory than their bytes.
 const traceGrowth = 4
 
-func (m *Memory) renewBudget(i int, node targets.NodeStats) {
+func (m *Memory) renewBudget(i int, node serverinfo.Stats) {
 	if !m.protects(node) {
-		node = targets.NodeStats{} // without a limit
+		node = serverinfo.Stats{} // without a limit
 	}
 	m.budget[i].Renew(m.roomOf(node), m.unconnected(node, i))
 }

@@ -10,13 +10,13 @@ import (
 	"slotbench/internal/base/host"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // isLocal reports whether a node keeps its keys in the memory of this machine.
-func isLocal(node targets.NodeStats) bool { return node.PID > 0 && node.OSLimitBytes > 0 }
+func isLocal(node serverinfo.Stats) bool { return node.PID > 0 && node.OSLimitBytes > 0 }
 
 // machineLacks returns an obstacle if servers on this machine would outgrow it, or their
 // container. Servers that loadgen has started hold nobody's data. They are refused only
@@ -64,7 +64,7 @@ func (m *Memory) machineLacks(needs []need) *Need {
 }
 
 // demands returns what a node and its replicas take from this machine to store some bytes.
-func (m *Memory) demands(node targets.NodeStats, bytes float64) []memoryfit.Demand {
+func (m *Memory) demands(node serverinfo.Stats, bytes float64) []memoryfit.Demand {
 	if m.mayFork(node) {
 		bytes *= forkCopies
 	}
@@ -82,7 +82,7 @@ const (
 
 // mayFork reports whether the run's writes may make a node with keys of others fork. Settings
 // that cannot be read, like a replica's, are taken to be Redis's defaults, which save snapshots.
-func (m *Memory) mayFork(node targets.NodeStats) bool {
+func (m *Memory) mayFork(node serverinfo.Stats) bool {
 	settings := m.run.Target.About.Settings
 	_, unread := settings["CONFIG GET"]
 	saves := settings["appendonly"] == "yes" || settings["save"] != ""
@@ -92,7 +92,7 @@ func (m *Memory) mayFork(node targets.NodeStats) bool {
 // osStats returns the statistics from before the run, with the memory that the operating
 // system has left now; the nodes are taken to have used the difference. It sends no command,
 // so it does not disturb the servers.
-func (m *Memory) osStats(context.Context) ([]targets.NodeStats, error) {
+func (m *Memory) osStats(context.Context) ([]serverinfo.Stats, error) {
 	stats := slices.Clone(m.run.Target.Before)
 	for i := range stats {
 		if isLocal(stats[i]) {

@@ -6,6 +6,7 @@ import (
 
 	"slotbench/internal/app/engine/exposure"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
@@ -20,12 +21,12 @@ type joinedLater struct {
 
 func (c *joinedLater) Access() targets.Access { return targets.Access{Cluster: true} }
 
-func (c *joinedLater) Stats(context.Context) ([]targets.NodeStats, error) {
+func (c *joinedLater) Stats(context.Context) ([]serverinfo.Stats, error) {
 	if c.counts++; c.counts < 3 {
-		return []targets.NodeStats{{}, {}}, nil
+		return []serverinfo.Stats{{}, {}}, nil
 	}
 	c.servers.Put(0, "b", "value")
-	return []targets.NodeStats{{Keys: 1}, {}}, nil
+	return []serverinfo.Stats{{Keys: 1}, {}}, nil
 }
 
 func TestApplicationThatStartsWithTheRunIsSpared(t *testing.T) {

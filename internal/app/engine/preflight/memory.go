@@ -8,8 +8,8 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/memoryfit"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 )
 
 // Memory is the part of a Statement about the servers' memory. guard.go has the
@@ -61,7 +61,7 @@ func (s *Statement) estimateMemory() {
 	if s.Shared {
 		s.needRoomKnown()
 	}
-	r.Reservations.plan(m, func(stats []targets.NodeStats) {
+	r.Reservations.plan(m, func(stats []serverinfo.Stats) {
 		if m.bounded && len(m.lacks(stats, worst)) == 0 {
 			m.worst = worst
 		}
@@ -72,7 +72,7 @@ func (s *Statement) estimateMemory() {
 // view returns a node's statistics as the guards read them. Under a volatile policy,
 // --allow-eviction makes room only as long as there are keys with a time to live. Beyond
 // that, the node refuses the writes of others, as it does under noeviction.
-func (m *Memory) view(node targets.NodeStats) targets.NodeStats {
+func (m *Memory) view(node serverinfo.Stats) serverinfo.Stats {
 	if m.mayFork(node) {
 		node.OSFreeBytes /= forkCopies
 	}
@@ -88,13 +88,13 @@ func (m *Memory) view(node targets.NodeStats) targets.NodeStats {
 }
 
 // stats reads the statistics of the nodes that answer, as view returns them.
-func (m *Memory) stats(ctx context.Context) ([]targets.NodeStats, error) {
+func (m *Memory) stats(ctx context.Context) ([]serverinfo.Stats, error) {
 	stats, err := m.run.Target.Cluster.Stats(ctx)
 	return lists.Map(stats, m.view), err
 }
 
 // needRoom asks for consent if the planned memory does not fit.
-func (s *Statement) needRoom(stats []targets.NodeStats) {
+func (s *Statement) needRoom(stats []serverinfo.Stats) {
 	m := s.Memory
 	for _, lack := range m.lacks(stats, m.planned) {
 		switch {
@@ -144,12 +144,12 @@ func (s *Statement) needRoomKnown() {
 // protects reports whether the run must keep a node below its memory limit.
 // --allow-eviction does not allow a run to fill a node that then refuses the writes
 // of others.
-func (m *Memory) protects(node targets.NodeStats) bool {
+func (m *Memory) protects(node serverinfo.Stats) bool {
 	return m.shared && (!m.run.AllowEviction || (m.writes && !mayEvict(node)))
 }
 
 // mayEvict reports whether a node may make room by evicting keys.
-func mayEvict(node targets.NodeStats) bool {
+func mayEvict(node serverinfo.Stats) bool {
 	r := memoryfit.Of(node)
 	return r.CanEvict() && !r.Fatal()
 }
@@ -163,7 +163,7 @@ type shortage struct {
 }
 
 // lacks returns the nodes that have no room for their needs.
-func (m *Memory) lacks(stats []targets.NodeStats, needs []need) (all []shortage) {
+func (m *Memory) lacks(stats []serverinfo.Stats, needs []need) (all []shortage) {
 	for i, n := range needs[:min(len(needs), len(stats))] {
 		node := stats[i]
 		left, where := memoryfit.Of(node).Storable()

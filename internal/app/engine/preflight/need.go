@@ -6,8 +6,8 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/request"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets"
 	"slotbench/workloads"
 )
 
@@ -41,13 +41,13 @@ type estimate struct {
 	inFlight      float64 // requests on these connections
 	requestBytes  float64 // mean sizes in the load
 	replyBytes    float64
-	preloading    float64             // bytes in the buffers during the preload
-	fanOut        float64             // subscribers of one channel, each of which gets a copy of its messages
-	keysInRequest float64             // at most
-	preloaded     float64             // bytes that the preload sends
-	before        []targets.NodeStats // nil if the nodes are not started yet
-	restored      []float64           // memory of the keys that a replay restores, by node; nil: none
-	measured      []float64           // growth for each request that a slow start has found, by node
+	preloading    float64            // bytes in the buffers during the preload
+	fanOut        float64            // subscribers of one channel, each of which gets a copy of its messages
+	keysInRequest float64            // at most
+	preloaded     float64            // bytes that the preload sends
+	before        []serverinfo.Stats // nil if the nodes are not started yet
+	restored      []float64          // memory of the keys that a replay restores, by node; nil: none
+	measured      []float64          // growth for each request that a slow start has found, by node
 }
 
 func newEstimate(r *Run, t *slot.Topology) *estimate {
@@ -176,7 +176,7 @@ func (e *estimate) needs(requests, seconds float64) []need {
 
 // tableGrowth returns the memory of the larger hash tables that a node needs for its
 // present keys, if some more make them double. It keeps the old tables for a while.
-func tableGrowth(node targets.NodeStats, newKeys float64) (bytes float64) {
+func tableGrowth(node serverinfo.Stats, newKeys float64) (bytes float64) {
 	for _, keys := range []int64{node.Keys, node.Expiring} {
 		if places := math.Exp2(math.Ceil(math.Log2(float64(keys)))); keys > 0 && newKeys > 0 && float64(keys)+newKeys >= places {
 			bytes += 2 * places * tableEntryBytes

@@ -6,9 +6,9 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/redis/product"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
-	"slotbench/targets"
 )
 
 var (
@@ -25,8 +25,8 @@ const noticedOverhead = 0.04
 // writes, or the empty nodes take much of it.
 func (s *Statement) checkTotalMemory() {
 	r := s.run
-	used := lists.SumOf(r.Target.Before, func(n targets.NodeStats) float64 { return float64(n.UsedBytes) })
-	limit := lists.SumOf(r.Target.Before, func(n targets.NodeStats) float64 { return float64(n.LimitBytes) })
+	used := lists.SumOf(r.Target.Before, func(n serverinfo.Stats) float64 { return float64(n.UsedBytes) })
+	limit := lists.SumOf(r.Target.Before, func(n serverinfo.Stats) float64 { return float64(n.LimitBytes) })
 	if !r.DividesMemory || limit == 0 || used+lists.SumOf(s.Memory.planned, need.total) <= limit {
 		return
 	}

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets"
 )
 
 func TestTheOptionForACacheSuitsTheProduct(t *testing.T) {
@@ -13,7 +13,7 @@ func TestTheOptionForACacheSuitsTheProduct(t *testing.T) {
 		s := &Statement{run: &Run{DividesMemory: true}, Memory: &Memory{}}
 		s.run.Target.About.Product = product
 		s.run.Target.Topology = &slot.Topology{}
-		s.run.Target.Before = []targets.NodeStats{{UsedBytes: 2, LimitBytes: 1, Policy: "noeviction"}}
+		s.run.Target.Before = []serverinfo.Stats{{UsedBytes: 2, LimitBytes: 1, Policy: "noeviction"}}
 		s.checkTotalMemory()
 		if got := s.Warnings[0].Text; !strings.HasSuffix(got, "--server-arg "+want) {
 			t.Errorf("%s: got %q, want %s", product, got, want)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // Reservations holds the memory that runs at the same time have planned on each node, as
@@ -18,7 +18,7 @@ type Reservations struct {
 
 // plan calls estimate with a run's statistics, in which the memory of the other runs
 // counts as used. It then reserves the memory of the run.
-func (r *Reservations) plan(m *Memory, estimate func(stats []targets.NodeStats)) {
+func (r *Reservations) plan(m *Memory, estimate func(stats []serverinfo.Stats)) {
 	stats := slices.Clone(m.before)
 	if r == nil {
 		estimate(stats)
@@ -26,14 +26,14 @@ func (r *Reservations) plan(m *Memory, estimate func(stats []targets.NodeStats))
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	identity := func(node targets.NodeStats) string { return cmp.Or(node.RunID, node.Addr) }
+	identity := func(node serverinfo.Stats) string { return cmp.Or(node.RunID, node.Addr) }
 	for _, other := range r.runs {
 		needs := other.planned
 		if other.worst != nil {
 			needs = other.worst
 		}
 		for i, theirs := range other.before[:min(len(other.before), len(needs))] {
-			same := slices.IndexFunc(stats, func(node targets.NodeStats) bool { return identity(node) == identity(theirs) })
+			same := slices.IndexFunc(stats, func(node serverinfo.Stats) bool { return identity(node) == identity(theirs) })
 			if same >= 0 && stats[same].UsedBytes >= 0 {
 				stats[same].UsedBytes += int64(needs[i].total())
 				stats[same].OSFreeBytes -= int64(needs[i].total())

@@ -19,6 +19,7 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/peer"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/server/node/nodetest"
 	"slotbench/targets"
 	"slotbench/targets/nodes/scripted"
@@ -71,7 +72,7 @@ type server struct {
 	received []string // names of the commands since the last call of commands
 }
 
-func (s *server) Stats(ctx context.Context) ([]targets.NodeStats, error) {
+func (s *server) Stats(ctx context.Context) ([]serverinfo.Stats, error) {
 	stats, err := s.Cluster.Stats(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()

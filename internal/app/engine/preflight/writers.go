@@ -7,7 +7,7 @@ import (
 
 	"slotbench/internal/app/engine/writers"
 	"slotbench/internal/base/notice"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // findWriters looks for other clients whose writes a failover by Sentinel would lose.
@@ -29,7 +29,7 @@ func (s *Statement) findWriters(ctx context.Context) {
 	}
 	s.Writers = writers.NewGuard(r.Target, o)
 	err := s.Writers.Survey(ctx)
-	evicts := func(node targets.NodeStats) bool { return node.LimitBytes != 0 && mayEvict(node) }
+	evicts := func(node serverinfo.Stats) bool { return node.LimitBytes != 0 && mayEvict(node) }
 	if err == nil && !o.Unconfined && r.AllowEviction && s.Shared && slices.ContainsFunc(r.Target.Before, evicts) {
 		err = errors.New("loadgen cannot tell whether other clients write (the run may evict their keys, which looks the same)")
 	}

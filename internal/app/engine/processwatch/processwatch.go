@@ -9,7 +9,7 @@ import (
 
 	"slotbench/internal/base/background"
 	"slotbench/internal/base/host"
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // The timing of the checks that the target's processes are still running.
@@ -23,10 +23,10 @@ const (
 // Hooks holds callbacks for an attached target. If a node's process ends
 // there, the owner of the target may restart it.
 type Hooks struct {
-	Ask   func(node int) targets.NodeStats // returns the node's current statistics; Addr is "" if the node does not answer
-	Owns  func(node int) bool              // reports whether the node still owns slots
-	Ended func(node int, at time.Time)     // called when the node's process has ended
-	Back  func(node int, at time.Time)     // called when the node runs again
+	Ask   func(node int) serverinfo.Stats // returns the node's current statistics; Addr is "" if the node does not answer
+	Owns  func(node int) bool             // reports whether the node still owns slots
+	Ended func(node int, at time.Time)    // called when the node's process has ended
+	Back  func(node int, at time.Time)    // called when the node runs again
 }
 
 // absence describes a node whose process has ended.
@@ -39,17 +39,17 @@ type absence struct {
 // ignores processes that the run's own events terminate.
 type Guard struct {
 	mu      sync.Mutex
-	nodes   map[int]targets.NodeStats // the nodes that must keep running
-	away    map[int]absence           // the nodes that have ended; used only by the goroutine of Watch
-	hooks   *Hooks                    // nil: nobody restarts nodes, so the run ends when a node ends
+	nodes   map[int]serverinfo.Stats // the nodes that must keep running
+	away    map[int]absence          // the nodes that have ended; used only by the goroutine of Watch
+	hooks   *Hooks                   // nil: nobody restarts nodes, so the run ends when a node ends
 	isEnded func(pid int) bool
 }
 
 // New returns a guard of those nodes that run on this machine. hooks is nil if
 // nobody restarts nodes.
-func New(nodes []targets.NodeStats, hooks *Hooks) *Guard {
+func New(nodes []serverinfo.Stats, hooks *Hooks) *Guard {
 	g := &Guard{
-		nodes: map[int]targets.NodeStats{}, away: map[int]absence{}, hooks: hooks, isEnded: host.Ended,
+		nodes: map[int]serverinfo.Stats{}, away: map[int]absence{}, hooks: hooks, isEnded: host.Ended,
 	}
 	for i, node := range nodes {
 		g.Expect(i, node)
@@ -58,7 +58,7 @@ func New(nodes []targets.NodeStats, hooks *Hooks) *Guard {
 }
 
 // Expect registers a started node as one that must keep running.
-func (g *Guard) Expect(i int, node targets.NodeStats) {
+func (g *Guard) Expect(i int, node serverinfo.Stats) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if node.PID > 0 {
@@ -75,10 +75,10 @@ func (g *Guard) Release(i int) {
 
 // ended returns the nodes that have ended, and removes them from those that
 // must keep running.
-func (g *Guard) ended() map[int]targets.NodeStats {
+func (g *Guard) ended() map[int]serverinfo.Stats {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	ended := map[int]targets.NodeStats{}
+	ended := map[int]serverinfo.Stats{}
 	for i, node := range g.nodes {
 		if g.isEnded(node.PID) {
 			ended[i] = node

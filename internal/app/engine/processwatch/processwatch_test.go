@@ -6,27 +6,27 @@ import (
 	"testing"
 	"time"
 
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 // guardedNodes is a target with two nodes, whose processes have the pids 1 and
 // 2. A test ends processes, and checks the calls that the Guard makes.
 type guardedNodes struct {
 	ended map[int]bool
-	stats []targets.NodeStats
+	stats []serverinfo.Stats
 	owns  bool
 	told  []string
 }
 
 func (a *guardedNodes) guard(returns bool) *Guard {
 	a.ended = map[int]bool{}
-	a.stats = []targets.NodeStats{{Addr: "a:1", PID: 1}, {Addr: "b:2", PID: 2}}
+	a.stats = []serverinfo.Stats{{Addr: "a:1", PID: 1}, {Addr: "b:2", PID: 2}}
 	r := &Hooks{
-		Ask: func(node int) targets.NodeStats {
+		Ask: func(node int) serverinfo.Stats {
 			if node < len(a.stats) {
 				return a.stats[node]
 			}
-			return targets.NodeStats{}
+			return serverinfo.Stats{}
 		},
 		Owns:  func(int) bool { return a.owns },
 		Ended: func(node int, _ time.Time) { a.told = append(a.told, "ended "+a.name(node)) },
@@ -67,9 +67,9 @@ func TestGuardOfNodesThatComeBack(t *testing.T) {
 		if err := look(AwayLimit / 4); err != nil {
 			t.Fatal(err)
 		}
-		a.stats = []targets.NodeStats{{Addr: "a:1", PID: 1}, {}}
+		a.stats = []serverinfo.Stats{{Addr: "a:1", PID: 1}, {}}
 	}
-	a.stats = []targets.NodeStats{{Addr: "a:1", PID: 1}, {Addr: "b:2", PID: 3}}
+	a.stats = []serverinfo.Stats{{Addr: "a:1", PID: 1}, {Addr: "b:2", PID: 3}}
 	if err := look(AwayLimit); err != nil {
 		t.Fatal("check failed although the node came back in time:", err)
 	}
@@ -97,7 +97,7 @@ func TestGuardNoticesAnEndedProcess(t *testing.T) {
 		t.Skipf("sleep not found: %v", err)
 	}
 	gone := make(chan error, 1)
-	guard := New([]targets.NodeStats{{Addr: "a:1"}, {Addr: "b:2", PID: sleeper.Process.Pid}}, nil)
+	guard := New([]serverinfo.Stats{{Addr: "a:1"}, {Addr: "b:2", PID: sleeper.Process.Pid}}, nil)
 	defer guard.Watch(func(err error) { gone <- err })()
 	if err := sleeper.Process.Kill(); err != nil {
 		t.Fatal(err)

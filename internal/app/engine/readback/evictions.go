@@ -7,8 +7,8 @@ import (
 
 	"slotbench/internal/app/engine/consistency"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets"
 )
 
 // noteEvictions tells the findings in which slots keys may have been evicted so far. Call it after
@@ -22,8 +22,8 @@ func (r *Reading) noteEvictions(ctx context.Context, findings *consistency.Findi
 			findings.MayEvict = r.withSlotsOf(node, findings.MayEvict)
 		}
 	}
-	r.Target.Evictions(stats, func(evicting targets.NodeStats, _ int64) {
-		node := slices.IndexFunc(stats, func(n targets.NodeStats) bool { return n.Addr == evicting.Addr })
+	r.Target.Evictions(stats, func(evicting serverinfo.Stats, _ int64) {
+		node := slices.IndexFunc(stats, func(n serverinfo.Stats) bool { return n.Addr == evicting.Addr })
 		findings.Evicts = r.withSlotsOf(node, findings.Evicts)
 	})
 	for node, was := range before {

@@ -16,9 +16,9 @@ import (
 	"slotbench/internal/load/request"
 	"slotbench/internal/redis/rdb"
 	"slotbench/internal/redis/resp"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // scriptedNode holds only the fields of hashes. Reading keys takes time, and changes its statistics.
@@ -54,14 +54,14 @@ type scriptedCluster struct {
 	node *scriptedNode
 }
 
-func (c scriptedCluster) Stats(context.Context) ([]targets.NodeStats, error) {
+func (c scriptedCluster) Stats(context.Context) ([]serverinfo.Stats, error) {
 	evicted := []int64{0, 0}
 	if c.node.wasRead && c.node.evicted != nil {
 		evicted = c.node.evicted
 	}
-	stats := make([]targets.NodeStats, len(evicted))
+	stats := make([]serverinfo.Stats, len(evicted))
 	for i, keys := range evicted {
-		stats[i] = targets.NodeStats{Addr: fmt.Sprint("node", i), Evicted: keys}
+		stats[i] = serverinfo.Stats{Addr: fmt.Sprint("node", i), Evicted: keys}
 	}
 	return stats, nil
 }
@@ -100,7 +100,7 @@ func (n *scriptedNode) readAfter(t *testing.T, writes ...string) *results.Integr
 	}
 	c := scriptedCluster{fake.NewCluster(1, true), n}
 	reading := readback.Reading{
-		Target: targetstate.Target{Cluster: c, Before: []targets.NodeStats{{LimitBytes: 1 << 20}, {LimitBytes: 1 << 20}}},
+		Target: targetstate.Target{Cluster: c, Before: []serverinfo.Stats{{LimitBytes: 1 << 20}, {LimitBytes: 1 << 20}}},
 		Owners: c.Owners, Ledger: ledger, Values: readback.Throttled(n, nil), Now: n.now, IsDown: func(int) bool { return false },
 		Examined: map[slot.Slot]bool{s: true}, Risked: map[slot.Slot]bool{s: n.failover},
 		Moves:  consistency.Moves{Slots: map[slot.Slot]bool{s: true}},

@@ -8,6 +8,8 @@ import (
 
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/clusternodes"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -117,8 +119,8 @@ func (c proxied) RollCall(context.Context, ...slot.Node) []nodes.Member {
 
 // As on Dragonfly, the servers have no run_id, and the new one has no id in common with the first.
 func TestAPromotedReplicaIsFoundAtItsOwnAddress(t *testing.T) {
-	replica := nodes.Replica{Node: slot.Node{Host: "b", Port: 1}}
-	stranger := nodes.Replica{Node: slot.Node{Host: "c", Port: 1}}
+	replica := clusternodes.Replica{Node: slot.Node{Host: "b", Port: 1}}
+	stranger := clusternodes.Replica{Node: slot.Node{Host: "c", Port: 1}}
 	for name, c := range map[string]struct {
 		answer nodes.Member
 		ours   bool
@@ -156,7 +158,7 @@ func TestRemovalCommandNamesTheNewPrimary(t *testing.T) {
 		"role:slave\r\nmaster_host:10.0.0.2\r\nmaster_port:7\r\n": "10.0.0.2:7",
 		"": "replica.test:1",
 	} {
-		target := targetstate.Target{Cluster: &replaceable{info: info}, Before: make([]targets.NodeStats, 1)}
+		target := targetstate.Target{Cluster: &replaceable{info: info}, Before: make([]serverinfo.Stats, 1)}
 		k := NewTracker(target, &Pending{}, nil, "slotbench:1:")
 		if err := k.LogServers(t.Context()); err != nil {
 			t.Fatal(err)

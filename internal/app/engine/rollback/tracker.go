@@ -13,6 +13,7 @@ import (
 	"slotbench/internal/app/engine/targetstate"
 	"slotbench/internal/base/cleanup"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -110,10 +111,10 @@ func (k *Tracker) ReportEvictions(ctx context.Context) {
 	asking, cancel := cleanup.Within(ctx, targetstate.StatsTimeout)
 	defer cancel()
 	stats, err := k.target.Cluster.Stats(asking) // holds only the nodes that answer
-	uncounted := func(node targets.NodeStats) bool { return node.Addr != "" && node.Evicted < 0 }
+	uncounted := func(node serverinfo.Stats) bool { return node.Addr != "" && node.Evicted < 0 }
 	counted := err == nil && !slices.ContainsFunc(stats, uncounted) && !slices.ContainsFunc(k.target.Before, uncounted)
 	total := int64(0)
-	k.target.Evictions(stats, func(node targets.NodeStats, keys int64) {
+	k.target.Evictions(stats, func(node serverinfo.Stats, keys int64) {
 		total += keys
 		text := fmt.Sprintf("node %s evicted %s in the run, perhaps of other applications (maxmemory-policy %s)",
 			node.Addr, human.Counted(keys, "key"), node.Policy)
@@ -127,7 +128,7 @@ func (k *Tracker) ReportEvictions(ctx context.Context) {
 		return
 	}
 	k.report.EvictedKeys = &total
-	if total == 0 && slices.ContainsFunc(stats, func(node targets.NodeStats) bool { return node.LimitBytes > 0 }) {
+	if total == 0 && slices.ContainsFunc(stats, func(node serverinfo.Stats) bool { return node.LimitBytes > 0 }) {
 		k.report.Notices.Add(nothingEvicted.New("no node evicted a key during the run: evicted_keys did not change"))
 	}
 }

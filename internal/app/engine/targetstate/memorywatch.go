@@ -6,8 +6,8 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/background"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
-	"slotbench/targets"
 )
 
 // memoryEvery is the time between two readings of memory: as often as Prometheus is usually
@@ -16,10 +16,10 @@ const memoryEvery = 15 * time.Second
 
 // WatchMemory reads the primaries' memory until stop is called, and passes each reading to
 // tell, the first from the statistics before the load. stop returns nil if there was no other.
-func (s Target) WatchMemory(ctx context.Context, before []targets.NodeStats, tell func(results.MemoryPoint)) (stop func() results.Memory) {
+func (s Target) WatchMemory(ctx context.Context, before []serverinfo.Stats, tell func(results.MemoryPoint)) (stop func() results.Memory) {
 	begun := time.Now()
 	var all results.Memory
-	add := func(stats []targets.NodeStats) {
+	add := func(stats []serverinfo.Stats) {
 		if p := memoryPoint(stats); p.Nodes > 0 {
 			p.AtSeconds = time.Since(begun).Round(time.Millisecond).Seconds()
 			all = append(all, p)
@@ -43,7 +43,7 @@ func (s Target) WatchMemory(ctx context.Context, before []targets.NodeStats, tel
 	}
 }
 
-func memoryPoint(stats []targets.NodeStats) results.MemoryPoint {
+func memoryPoint(stats []serverinfo.Stats) results.MemoryPoint {
 	p := results.MemoryPoint{RSSBytes: new(int64)}
 	for _, node := range stats {
 		if node.Replica || node.UsedBytes <= 0 {

@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/base/fanout"
 	"slotbench/internal/base/known"
 	"slotbench/internal/redis/keyspace"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
 	"slotbench/targets"
 )
@@ -33,11 +34,11 @@ func (o Others) Counted() known.Value[int64] {
 
 // CountOthers counts the keys on the primaries of a target, whose statistics the
 // caller has just read. own is the number of keys that are the caller's.
-func CountOthers(ctx context.Context, cluster targets.Cluster, stats []targets.NodeStats, own int) Others {
+func CountOthers(ctx context.Context, cluster targets.Cluster, stats []serverinfo.Stats, own int) Others {
 	var beside, total, atLeast int64
 	var besideErr, totalErr error
 	db := cluster.Access().DB
-	all, _ := fanout.Map(ctx, stats, fanout.NoTimeout, func(ctx context.Context, i int, node targets.NodeStats) (keyspace.Keyspace, error) {
+	all, _ := fanout.Map(ctx, stats, fanout.NoTimeout, func(ctx context.Context, i int, node serverinfo.Stats) (keyspace.Keyspace, error) {
 		if reader, can := cluster.(targets.KeyspaceReader); can && !node.Replica {
 			return reader.Keyspace(ctx, i), nil
 		}

@@ -8,15 +8,16 @@ import (
 
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/background"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
 	"slotbench/targets"
 )
 
 // Standby returns the statistics of the replicas, which may answer reads or
 // become primaries during the run. It skips servers that do not answer.
-func (s Target) Standby(ctx context.Context) []targets.NodeStats {
+func (s Target) Standby(ctx context.Context) []serverinfo.Stats {
 	cluster, ok := s.Cluster.(targets.StandbyReporter)
-	replicated := slices.ContainsFunc(s.Before, func(n targets.NodeStats) bool { return n.Copies > 0 })
+	replicated := slices.ContainsFunc(s.Before, func(n serverinfo.Stats) bool { return n.Copies > 0 })
 	if !ok || !s.About.Can.Failover && !replicated {
 		return nil
 	}
@@ -30,9 +31,9 @@ const replicationEvery = 500 * time.Millisecond
 // WatchReplication periodically measures how far replicas lag behind their
 // primaries. The returned function stops measuring and returns the results, or
 // nil if there are no replicas.
-func (s Target) WatchReplication(ctx context.Context, before []targets.NodeStats) (stop func() *results.Replication) {
+func (s Target) WatchReplication(ctx context.Context, before []serverinfo.Stats) (stop func() *results.Replication) {
 	replicas, ok := s.Cluster.(targets.StandbyReporter)
-	if !ok || !slices.ContainsFunc(before, func(n targets.NodeStats) bool { return n.Copies > 0 }) {
+	if !ok || !slices.ContainsFunc(before, func(n serverinfo.Stats) bool { return n.Copies > 0 }) {
 		return func() *results.Replication { return nil }
 	}
 	begun := time.Now()
@@ -60,14 +61,14 @@ func (s Target) WatchReplication(ctx context.Context, before []targets.NodeStats
 
 // replicationPoint compares the offsets of replicas and their primaries. The
 // second result is false if no replica can be compared.
-func replicationPoint(before, primaries, copies []targets.NodeStats) (point results.ReplicationPoint, known bool) {
+func replicationPoint(before, primaries, copies []serverinfo.Stats) (point results.ReplicationPoint, known bool) {
 	for i, now := range primaries {
 		if i < len(before) && before[i].FullSyncs >= 0 && now.FullSyncs > before[i].FullSyncs {
 			point.FullSyncs += now.FullSyncs - before[i].FullSyncs
 		}
 	}
 	for _, replica := range copies {
-		primary := slices.IndexFunc(primaries, func(n targets.NodeStats) bool { return sameServer(n.Addr, replica.PrimaryAddr) })
+		primary := slices.IndexFunc(primaries, func(n serverinfo.Stats) bool { return sameServer(n.Addr, replica.PrimaryAddr) })
 		if primary < 0 || !replica.Replica || replica.StreamOffset < 0 || primaries[primary].StreamOffset < 0 {
 			continue
 		}

@@ -3,13 +3,13 @@ package targetstate
 import (
 	"testing"
 
-	"slotbench/targets"
+	"slotbench/internal/redis/serverinfo"
 )
 
 func TestReplicasAreComparedWithTheirPrimaries(t *testing.T) {
-	before := []targets.NodeStats{{Addr: "127.0.0.1:1", FullSyncs: 3}, {Addr: "127.0.0.1:2", FullSyncs: -1}}
-	primaries := []targets.NodeStats{{Addr: "127.0.0.1:1", StreamOffset: 1000, FullSyncs: 5}, {Addr: "127.0.0.1:2", StreamOffset: 500, FullSyncs: 2}}
-	copies := []targets.NodeStats{
+	before := []serverinfo.Stats{{Addr: "127.0.0.1:1", FullSyncs: 3}, {Addr: "127.0.0.1:2", FullSyncs: -1}}
+	primaries := []serverinfo.Stats{{Addr: "127.0.0.1:1", StreamOffset: 1000, FullSyncs: 5}, {Addr: "127.0.0.1:2", StreamOffset: 500, FullSyncs: 2}}
+	copies := []serverinfo.Stats{
 		{Replica: true, PrimaryAddr: "localhost:1", StreamOffset: 990},
 		{Replica: true, PrimaryAddr: "127.0.0.1:2", StreamOffset: 300},
 		{Replica: true, PrimaryAddr: "127.0.0.1:3", StreamOffset: 0},   // its primary is not in the list

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets"
 )
@@ -31,9 +32,9 @@ type Target struct {
 	Name     string // as the user gave it, without passwords
 	Cluster  targets.Cluster
 	About    targets.Description
-	Topology *slot.Topology      // owners of the slots before the run
-	Before   []targets.NodeStats // statistics of the nodes before anything was sent
-	Others   Others              // keys before anything was sent
+	Topology *slot.Topology     // owners of the slots before the run
+	Before   []serverinfo.Stats // statistics of the nodes before anything was sent
+	Others   Others             // keys before anything was sent
 	// RoundTrip is the time that the network adds to a command. It is 0 if that is too short to tell.
 	RoundTrip time.Duration
 	// OthersFailOver says that somebody else may promote a replica, even if the run cannot.
@@ -48,7 +49,7 @@ type Target struct {
 }
 
 // poll returns the statistics of the primaries that answer.
-func (s Target) poll(ctx context.Context) []targets.NodeStats {
+func (s Target) poll(ctx context.Context) []serverinfo.Stats {
 	stats, _ := s.Cluster.Stats(ctx)
 	if s.Polls != nil {
 		s.Polls.Add(int64(len(stats)))
@@ -84,7 +85,7 @@ func (s Target) Protected() bool { return s.Shared() && !s.MayEvict }
 
 // SharesHost reports whether a node runs on this machine.
 func (s Target) SharesHost() bool {
-	return slices.ContainsFunc(s.Before, func(node targets.NodeStats) bool { return node.PID > 0 })
+	return slices.ContainsFunc(s.Before, func(node serverinfo.Stats) bool { return node.PID > 0 })
 }
 
 // OwnedSlots returns a node's slots in ascending order.
@@ -95,7 +96,7 @@ func OwnedSlots(t *slot.Topology, node int) []slot.Slot {
 // TotalKeys adds up the keys of all nodes. It skips nodes that do not report
 // the number, and replicas, which hold the same keys as their primaries. It is
 // for metrics that are only shown; a decision reads [Others].
-func TotalKeys(stats []targets.NodeStats) int64 {
+func TotalKeys(stats []serverinfo.Stats) int64 {
 	var total int64
 	for _, node := range stats {
 		if !node.Replica {

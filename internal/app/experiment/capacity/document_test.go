@@ -7,9 +7,9 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/internal/text/plot"
 	"slotbench/results"
-	"slotbench/results/report"
 )
 
 func planted(name string, capacity float64) Record {
@@ -50,7 +50,7 @@ func TestSeveralSystemsInOneChart(t *testing.T) {
 		t.Errorf("500 requests give a p99.9 of %g", y)
 	}
 	var text strings.Builder
-	err = found.Output().Write(&text, report.FormatTable, human.Style{})
+	err = found.Output().Write(&text, output.Table, human.Style{})
 	if want := ` b +no migration +3,000 ops/s.*\n +while slots migrate +1,500 ops/s`; err != nil || !regexp.MustCompile(want).MatchString(text.String()) {
 		t.Errorf("%v; want %q in\n%s", err, want, &text)
 	}

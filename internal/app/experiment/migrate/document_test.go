@@ -11,7 +11,6 @@ import (
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
-	"slotbench/results/report"
 )
 
 // TestRunsOfOlderReleasesStandSideBySide has runs without a stored comparison.
@@ -29,7 +28,7 @@ func TestRunsOfOlderReleasesStandSideBySide(t *testing.T) {
 	})
 	r := &Report{}
 	var out strings.Builder
-	if err := errors.Join(err, r.add(size, compared), r.Output().Write(&out, report.FormatTable, human.Style{Width: 80})); err != nil {
+	if err := errors.Join(err, r.add(size, compared), r.Output().Write(&out, output.Table, human.Style{Width: 80})); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"migration time 2.00 s 500 ms –", "method key by key atomic –", "VALID VALID no result", "- local:redis --strategy atomic: it is too old",
@@ -49,7 +48,7 @@ func TestOneSystemAndSizeGetOneTableAndNoChart(t *testing.T) {
 	}}})
 	r := &Report{}
 	var out strings.Builder
-	if err := errors.Join(err, r.add(size, compared), r.Output().Write(&out, report.FormatTable, human.Style{Width: 80})); err != nil {
+	if err := errors.Join(err, r.add(size, compared), r.Output().Write(&out, output.Table, human.Style{Width: 80})); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"migration time", "pushed; median", "2,140 keys", "only the keys that the run wrote"} {
@@ -82,7 +81,7 @@ func TestInterruptedMoveSaysHowFarItCame(t *testing.T) {
 		r := &Report{}
 		var out strings.Builder
 		err := r.add(shape{keys: 9765, slots: 3000}, &versus.Report{Sides: []compare.Side{side}})
-		if err := errors.Join(err, r.Output().Write(&out, report.FormatTable, human.Style{})); err != nil {
+		if err := errors.Join(err, r.Output().Write(&out, output.Table, human.Style{})); err != nil {
 			t.Fatal(err)
 		}
 		if !strings.Contains(out.String(), want) {
@@ -119,7 +118,7 @@ func TestPageDrawsEachSizeOverTime(t *testing.T) {
 		}
 	}
 	var page strings.Builder
-	if err := r.Output().Write(&page, report.FormatHTML, human.Style{}); err != nil {
+	if err := r.Output().Write(&page, output.HTML, human.Style{}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"over time: 500 keys", "over time: 10 keys", "p99 latency over time, by system"} {

@@ -14,6 +14,7 @@ import (
 	"slotbench/internal/app/experiment/versus"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/internal/text/shell"
@@ -66,7 +67,7 @@ func (r *Report) add(size shape, compared *versus.Report) (failed error) {
 }
 
 // Gates returns the outcomes of the gates for all sizes.
-func (r *Report) Gates() (all []compare.GateResult) {
+func (r *Report) Gates() (all []gate.Result) {
 	for _, size := range r.sizes {
 		if size.Comparison == nil {
 			continue

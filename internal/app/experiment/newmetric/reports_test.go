@@ -15,6 +15,7 @@ import (
 	"slotbench/internal/app/experiment/capacity"
 	"slotbench/internal/app/experiment/migrate"
 	"slotbench/internal/app/experiment/sweep"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
@@ -135,7 +136,7 @@ func checkColumn(t *testing.T, name string, r output.Report, format string) {
 func TestGatesTakeIt(t *testing.T) {
 	gates, err := compare.ParseGates([]string{"novelty > 700", "novelty > 800"})
 	check(t, err)
-	if got := compare.JudgeRun(gates, newRun(737)); got[0].Outcome != compare.Held || got[1].Outcome != compare.Broken {
+	if got := compare.JudgeRun(gates, newRun(737)); got[0].Outcome != gate.Held || got[1].Outcome != gate.Broken {
 		t.Errorf("want only the first of %+v passed", got)
 	}
 }

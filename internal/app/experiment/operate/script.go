@@ -11,6 +11,7 @@ import (
 	"slotbench/internal/app/run/system"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/busport"
+	"slotbench/internal/redis/clusternodes"
 	"slotbench/internal/redis/slot"
 	"slotbench/targets/nodes"
 	"slotbench/targets/products"
@@ -192,7 +193,7 @@ func (w *script) push() {
 		config.Topology.Nodes[i] = node(i)
 		config.Topology.Nodes[i].Away = !member || w.isReplica(i)
 		if member && w.isReplica(i) {
-			config.Replicas = append(config.Replicas, nodes.DflyReplica{Replica: nodes.Replica{Node: node(i), Of: node(w.primaryOf(i)).ID}})
+			config.Replicas = append(config.Replicas, nodes.DflyReplica{Replica: clusternodes.Replica{Node: node(i), Of: node(w.primaryOf(i)).ID}})
 		}
 	}
 	text, _ := config.JSON(slot.DefaultCount) // fails only for other numbers of slots

@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/base/await"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/keyspec"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/text/human"
-	"slotbench/targets"
 	"slotbench/targets/nodes"
 )
 
@@ -35,8 +35,8 @@ type counters struct {
 func readCounters(ctx context.Context, n *nodes.Nodes) counters {
 	c := counters{commands: -1}
 	stats, err := n.Stats(ctx)
-	if err == nil && !slices.ContainsFunc(stats, func(s targets.NodeStats) bool { return s.Commands < 0 }) {
-		c.commands = lists.SumOf(stats, func(s targets.NodeStats) int64 { return s.Commands })
+	if err == nil && !slices.ContainsFunc(stats, func(s serverinfo.Stats) bool { return s.Commands < 0 }) {
+		c.commands = lists.SumOf(stats, func(s serverinfo.Stats) int64 { return s.Commands })
 	}
 	for i := range n.List() {
 		info, err := n.Info(ctx, i, "commandstats")
@@ -51,7 +51,7 @@ func readCounters(ctx context.Context, n *nodes.Nodes) counters {
 }
 
 // batchCalls returns the scripts and transactions in INFO commandstats, or -1 if that lists no command.
-func batchCalls(info nodes.Info) (calls int64) {
+func batchCalls(info serverinfo.Info) (calls int64) {
 	listed := false
 	for field := range info {
 		name, isCommand := strings.CutPrefix(field, "cmdstat_")

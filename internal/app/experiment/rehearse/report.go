@@ -17,7 +17,6 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/output"
 	"slotbench/results"
-	"slotbench/results/compare"
 	"slotbench/targets"
 )
 
@@ -74,8 +73,8 @@ type Report struct {
 	Rehearsal Setup   `json:"rehearsal"`
 	Network   Network `json:"network"`
 
-	Notices notice.List          `json:"notices"`
-	Gates   []compare.GateResult `json:"gates"`
+	Notices notice.List   `json:"notices"`
+	Gates   []gate.Result `json:"gates"`
 
 	doubts notice.List // until the rehearsal is finished
 	ofPlan notice.List // what qualifies the plan, and not its rehearsal

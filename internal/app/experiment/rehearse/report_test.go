@@ -8,9 +8,9 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/redis/slot"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results"
-	"slotbench/results/compare"
 	"slotbench/targets"
 )
 
@@ -82,16 +82,16 @@ func TestGates(t *testing.T) {
 		r          *Report
 		gate, want string
 	}{
-		{safe, "migration < 20m", compare.Held},
-		{safe, "migration < 1h", compare.Held},
-		{safe, "migration < 17m", compare.CannotTell},
-		{safe, "migration < 14m", compare.Broken},
-		{safe, "pause < 13s", compare.Held},
-		{safe, "pause < 2s", compare.Broken},
-		{safe, "p99 < 4ms", compare.Broken},
-		{harmful, "migration < 20m", compare.CannotTell},
-		{doubted, "migration < 20m", compare.CannotTell},
-		{&Report{}, "p99 < 4ms", compare.CannotTell},
+		{safe, "migration < 20m", gate.Held},
+		{safe, "migration < 1h", gate.Held},
+		{safe, "migration < 17m", gate.CannotTell},
+		{safe, "migration < 14m", gate.Broken},
+		{safe, "pause < 13s", gate.Held},
+		{safe, "pause < 2s", gate.Broken},
+		{safe, "p99 < 4ms", gate.Broken},
+		{harmful, "migration < 20m", gate.CannotTell},
+		{doubted, "migration < 20m", gate.CannotTell},
+		{&Report{}, "p99 < 4ms", gate.CannotTell},
 	} {
 		gate, err := GateMetrics.Parse(c.gate)
 		if err != nil {

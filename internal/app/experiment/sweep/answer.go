@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -102,11 +103,11 @@ func (s stretch) nextLeg(start int) (l leg) {
 
 // room returns the range of changes that the runs leave open, from one point to
 // those after it.
-func (s stretch) room(from int) compare.Interval {
-	room := compare.Interval{Low: 1, High: 1}
+func (s stretch) room(from int) gate.Interval {
+	room := gate.Interval{Low: 1, High: 1}
 	for to := from + 1; to < len(s.points); to++ {
 		if i := s.ratio(from, to).Interval; i != nil {
-			room = compare.Interval{Low: min(room.Low, i.Low), High: max(room.High, i.High)}
+			room = gate.Interval{Low: min(room.Low, i.Low), High: max(room.High, i.High)}
 		}
 	}
 	return room
@@ -270,6 +271,6 @@ func ratioText(e *Estimate) string {
 
 func factorText(ratio float64) string { return human.Significant(ratio, 3) }
 
-func changesText(i compare.Interval) string {
+func changesText(i gate.Interval) string {
 	return strings.TrimSuffix(human.Change(i.Low-1), " %") + " … " + human.Change(i.High-1)
 }

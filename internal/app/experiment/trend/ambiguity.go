@@ -8,6 +8,7 @@ import (
 
 	"slotbench/internal/app/experiment/trend/changes"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -29,7 +30,7 @@ func (s *Series) whyAmbiguous(g compare.Gate, outcome string) string {
 				mh.text(low), mh.text(high), labelAdvice)
 		}
 	}
-	if outcome != compare.Held {
+	if outcome != gate.Held {
 		return ""
 	}
 	if len(earlier) > 0 { // a system may have joined last night
@@ -65,7 +66,7 @@ func (s *Series) whyNotAllNight(g compare.Gate) string {
 func (s *Series) fails(batch int, g compare.Gate) bool {
 	end := s.Batches[batch].Last + 1
 	then := Series{Runs: s.Runs[:end], Batches: s.Batches[:batch+1], records: s.records[:end], assessed: s.assessed[:end], errorGates: s.errorGates}
-	return then.whyNoPass(g.Metric) != "" || then.judge(g).Outcome == compare.Broken
+	return then.whyNoPass(g.Metric) != "" || then.judge(g).Outcome == gate.Broken
 }
 
 // night holds the runs of a session, grouped by setup. The setup that ran last comes last.

@@ -10,9 +10,9 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/compare"
-	"slotbench/results/report"
 )
 
 // inBatches returns several runs for each night. They begin two minutes before midnight,
@@ -87,29 +87,29 @@ func TestGatesJudgeTheNewestBatch(t *testing.T) {
 		lastNight  []change
 		want       string
 	}{
-		{"unchanged", "p99 < +10%", nil, compare.Held},
-		{"all runs slower", "p99 < +10%", []change{slower(1.5, 8)}, compare.Broken},
-		{"all slower, each with its own label", "p99 < +10%", []change{slower(1.5, 8), func(n int, rec *results.Record) { label(rec, "id", n) }}, compare.Broken},
-		{"one run a little slower", "p99 < +10%", []change{slower(1.3, 1)}, compare.Held},
-		{"a quarter of the runs slower", "p99 < +10%", []change{slower(2.5, 2)}, compare.CannotTell},
-		{"a quarter of the runs just beyond the limit", "p99 < +10%", []change{slower(1.12, 2)}, compare.Held},
-		{"one stall", "p99 < +10%", []change{slower(24, 1)}, compare.CannotTell},
-		{"one stall", "p99 < 2ms", []change{slower(24, 1)}, compare.CannotTell},
-		{"most runs slower", "p99 < 2ms", []change{slower(3, 5)}, compare.Broken},
-		{"one run fails", "p99 < +10%", []change{oneFails}, compare.CannotTell},
-		{"one run fails", "errors < 1%", []change{oneFails}, compare.Broken},
-		{"noise", "p99 < +10%", []change{noisy}, compare.CannotTell},
-		{"noise", "cpu < +10%", []change{noisy}, compare.Held},
-		{"slower in the undisturbed time too", "p99 < +10%", []change{slower(1.5, 8), noisy}, compare.Broken},
+		{"unchanged", "p99 < +10%", nil, gate.Held},
+		{"all runs slower", "p99 < +10%", []change{slower(1.5, 8)}, gate.Broken},
+		{"all slower, each with its own label", "p99 < +10%", []change{slower(1.5, 8), func(n int, rec *results.Record) { label(rec, "id", n) }}, gate.Broken},
+		{"one run a little slower", "p99 < +10%", []change{slower(1.3, 1)}, gate.Held},
+		{"a quarter of the runs slower", "p99 < +10%", []change{slower(2.5, 2)}, gate.CannotTell},
+		{"a quarter of the runs just beyond the limit", "p99 < +10%", []change{slower(1.12, 2)}, gate.Held},
+		{"one stall", "p99 < +10%", []change{slower(24, 1)}, gate.CannotTell},
+		{"one stall", "p99 < 2ms", []change{slower(24, 1)}, gate.CannotTell},
+		{"most runs slower", "p99 < 2ms", []change{slower(3, 5)}, gate.Broken},
+		{"one run fails", "p99 < +10%", []change{oneFails}, gate.CannotTell},
+		{"one run fails", "errors < 1%", []change{oneFails}, gate.Broken},
+		{"noise", "p99 < +10%", []change{noisy}, gate.CannotTell},
+		{"noise", "cpu < +10%", []change{noisy}, gate.Held},
+		{"slower in the undisturbed time too", "p99 < +10%", []change{slower(1.5, 8), noisy}, gate.Broken},
 		{"noise in most runs", "p99 < +10%", []change{func(n int, rec *results.Record) {
 			if n > 1 {
 				addNoise(rec)
 			}
-		}}, compare.Held},
+		}}, gate.Held},
 		{"more CPU time, CLIENT-BOUND", "cpu < +10%", []change{noisy, func(_ int, rec *results.Record) {
 			rec.Verdict.Status = results.ClientBound
 			*rec.Nodes[0].CPUSeconds *= 1.3
-		}}, compare.Broken},
+		}}, gate.Broken},
 	} {
 		runs := inBatches(seeded(), 12, 8, func(night, n int, rec *results.Record) {
 			for _, edit := range c.lastNight {
@@ -125,7 +125,7 @@ func TestGatesJudgeTheNewestBatch(t *testing.T) {
 }
 
 func TestUsualNoiseExplainsNoChange(t *testing.T) {
-	for lateShare, want := range map[float64]string{0.2: compare.Broken, 0.4: compare.CannotTell} {
+	for lateShare, want := range map[float64]string{0.2: gate.Broken, 0.4: gate.CannotTell} {
 		runs := inBatches(seeded(), 12, 1, func(night, _ int, rec *results.Record) {
 			addNoise(rec)
 			if night == 11 {
@@ -162,7 +162,7 @@ func TestSystemsOfOneNightAreKeptApart(t *testing.T) {
 			})
 			h := analyse(t, slices.DeleteFunc(runs, func(r compare.Run) bool { return r.Record.Name == "" }), "p99 < +10%")
 			sizes := lists.Map(h.Series, func(s Series) int { return len(s.Runs) })
-			if !slices.Equal(sizes, []int{20 - joins, 20}) || h.Gates[1].Outcome != compare.Broken {
+			if !slices.Equal(sizes, []int{20 - joins, 20}) || h.Gates[1].Outcome != gate.Broken {
 				t.Errorf("%s, second server from night %d: series of %v runs, gates %+v", name, joins, sizes, h.Gates)
 			}
 		}
@@ -197,7 +197,7 @@ func TestRecurringOutliersAreReported(t *testing.T) {
 				rec.Totals.Response.P99 *= 10
 			}
 		}))
-		text := strings.Join(strings.Fields(written(t, h, report.FormatTable)), " ")
+		text := strings.Join(strings.Fields(written(t, h, output.Table)), " ")
 		if !strings.Contains(text, c.want) || strings.Contains(text, "No change") == strings.Contains(text, "p99 has recurring outliers") {
 			t.Errorf("%s: want %q in\n%s", name, c.want, text)
 		}
@@ -206,7 +206,7 @@ func TestRecurringOutliersAreReported(t *testing.T) {
 
 func summary(t *testing.T, h *History) string {
 	t.Helper()
-	return strings.Join(strings.Fields(written(t, h, report.FormatTable)), " ")
+	return strings.Join(strings.Fields(written(t, h, output.Table)), " ")
 }
 
 func TestTheNewestRunsOfAnEndlessJobAreJudged(t *testing.T) {
@@ -220,7 +220,7 @@ func TestTheNewestRunsOfAnEndlessJobAreJudged(t *testing.T) {
 						rec.Totals.Response.P99 *= 1.5
 					}
 				}), "p99 < +10%")
-				if got := h.Gates[0]; (got.Outcome == compare.Held) != (slow == 0) {
+				if got := h.Gates[0]; (got.Outcome == gate.Held) != (slow == 0) {
 					t.Errorf("%d of %d runs, %s apart, are slow: %s", slow, total, pause, gate.Text(got))
 				}
 			}
@@ -235,7 +235,7 @@ func TestALongNightIsJudgedAsAWhole(t *testing.T) {
 			rec.Totals.Response.P99 *= 1.5
 		}
 	}), "p99 < +10%")
-	if got := h.Gates[0]; got.Outcome != compare.CannotTell {
+	if got := h.Gates[0]; got.Outcome != gate.CannotTell {
 		t.Error(gate.Text(got))
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
-	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
 
@@ -49,8 +48,8 @@ func (h *History) document(medium human.Medium) *human.Document {
 // answer returns what changed in each series.
 func (h *History) answer(shown []Series) (lines []human.Line) {
 	for i := range shown {
-		answer := shown[i].answer(slices.ContainsFunc(h.Gates, func(g compare.GateResult) bool {
-			return g.Outcome != compare.Held && (g.Side == "" || g.Side == shown[i].Name)
+		answer := shown[i].answer(slices.ContainsFunc(h.Gates, func(g gate.Result) bool {
+			return g.Outcome != gate.Held && (g.Side == "" || g.Side == shown[i].Name)
 		}))
 		for j := range answer {
 			if len(h.Series) > 1 {

@@ -120,7 +120,7 @@ func (h *History) Output() output.Report {
 // Omissions returns what must be said next to a format: the series that have stopped, and
 // the values that a list for github-action-benchmark lacks.
 func (h *History) Omissions(format string) (texts []string) {
-	if format == report.FormatTable { // it begins with them
+	if format == output.Table { // it begins with them
 		return nil
 	}
 	for _, s := range h.Series[:min(len(h.Series), maxSeries)] {

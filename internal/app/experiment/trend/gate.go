@@ -17,7 +17,7 @@ import (
 
 // judge applies the gates to the newest batch of each current series.
 func (h *History) judge(gates []compare.Gate) {
-	h.Gates = []compare.GateResult{}
+	h.Gates = []gate.Result{}
 	unreadable := lists.Find(h.Unreadable, func(u *Unreadable) bool { return !u.Older })
 	for i := range h.Series {
 		s := &h.Series[i]
@@ -43,10 +43,10 @@ func (h *History) judge(gates []compare.Gate) {
 			if unreadable != nil {
 				veto = unreadable.Path + " cannot be read, and may be the newest run; remove it if it is not"
 			}
-			if veto != "" && r.Outcome != compare.Broken {
+			if veto != "" && r.Outcome != gate.Broken {
 				r = gate.Overrule(r, veto)
 			}
-			h.Unfit = h.Unfit || veto != "" || (!anyValid && r.Outcome != compare.Held && !s.lostBaseline(g.Metric, r))
+			h.Unfit = h.Unfit || veto != "" || (!anyValid && r.Outcome != gate.Held && !s.lostBaseline(g.Metric, r))
 			h.Gates = append(h.Gates, r)
 		}
 	}
@@ -77,7 +77,7 @@ func (s *Series) whyNoPass(m *assess.Metric) string {
 	return ""
 }
 
-func (s *Series) judge(g compare.Gate) compare.GateResult {
+func (s *Series) judge(g compare.Gate) gate.Result {
 	if g.Relative {
 		return s.judgeChange(g)
 	}
@@ -86,20 +86,20 @@ func (s *Series) judge(g compare.Gate) compare.GateResult {
 
 // judgeValue applies an absolute gate to each run of the newest batch. Most of the runs
 // that decide it must break it. For a share, a count or a worst case, one is enough.
-func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
+func (s *Series) judgeValue(g compare.Gate) gate.Result {
 	batch := s.records[s.newestBatch().First:]
-	all := lists.Map(batch, func(rec *results.Record) compare.GateResult {
+	all := lists.Map(batch, func(rec *results.Record) gate.Result {
 		return compare.JudgeRepetition(append([]compare.Gate{g}, s.errorGates...), rec, batch)[0]
 	})
-	decided := slices.DeleteFunc(slices.Clone(all), func(r compare.GateResult) bool { return r.Outcome == compare.CannotTell })
+	decided := slices.DeleteFunc(slices.Clone(all), func(r gate.Result) bool { return r.Outcome == gate.CannotTell })
 	if len(decided) == 0 {
 		return all[len(all)-1]
 	}
-	slices.SortFunc(decided, func(a, b compare.GateResult) int { return cmp.Compare(worseSign(g)**a.Value, worseSign(g)**b.Value) })
+	slices.SortFunc(decided, func(a, b gate.Result) int { return cmp.Compare(worseSign(g)**a.Value, worseSign(g)**b.Value) })
 	typical, worst := decided[(len(decided)-1)/2], decided[len(decided)-1]
 	if g.Metric.Longest {
-		undecided := lists.Find(all, func(r *compare.GateResult) bool { return r.Outcome == compare.CannotTell })
-		if undecided != nil && worst.Outcome == compare.Held {
+		undecided := lists.Find(all, func(r *gate.Result) bool { return r.Outcome == gate.CannotTell })
+		if undecided != nil && worst.Outcome == gate.Held {
 			return *undecided
 		}
 		return worst
@@ -107,7 +107,7 @@ func (s *Series) judgeValue(g compare.Gate) compare.GateResult {
 	if typical.Outcome == worst.Outcome {
 		return typical
 	}
-	held := slices.IndexFunc(decided, func(r compare.GateResult) bool { return r.Outcome == compare.Broken })
+	held := slices.IndexFunc(decided, func(r gate.Result) bool { return r.Outcome == gate.Broken })
 	worst.Why = fmt.Sprintf("beyond the limit in %d of %d runs", len(decided)-held, len(decided))
 	if worst.Unit != gate.Share && worst.Unit != gate.Count {
 		return gate.Overrule(worst, worst.Why)
@@ -129,7 +129,7 @@ func worseSign(g compare.Gate) float64 {
 // if neither the scatter of the earlier batches nor the batch's own noise explains it.
 // However low the limit, chance therefore breaks it no more often than a batch leaves its
 // normal range on that side.
-func (s *Series) judgeChange(g compare.Gate) compare.GateResult {
+func (s *Series) judgeChange(g compare.Gate) gate.Result {
 	plain := gate.Gate{Text: g.Text, Metric: g.Metric.Name, Less: g.Less, Strict: g.Strict, Relative: true, Limit: g.Limit}
 	mh := s.metricHistory(g.Metric)
 	value, delayed := s.newestValue(g, mh)
@@ -160,7 +160,7 @@ func (s *Series) judgeChange(g compare.Gate) compare.GateResult {
 		reading.Add(gate.NoFail(delayed.Why + ", which may explain the change"))
 	}
 	r := plain.Judge(reading)
-	r.Interval = &compare.Interval{Low: ratio/expected.Spread - 1, High: ratio*expected.Spread - 1}
+	r.Interval = &gate.Interval{Low: ratio/expected.Spread - 1, High: ratio*expected.Spread - 1}
 	if r.Outcome == gate.Held && limit > 0 && chance > limit {
 		r.Why += "; " + scatter + ", so a smaller regression can pass"
 	}

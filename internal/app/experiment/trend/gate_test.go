@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -27,10 +28,10 @@ func TestAGateJudgesTheSeriesWithItsPart(t *testing.T) {
 		runs []compare.Run
 		want []string
 	}{
-		"two tests":          {twoTests, []string{compare.Held}},
-		"an edited workload": {edited, []string{compare.CannotTell, compare.Held}},
+		"two tests":          {twoTests, []string{gate.Held}},
+		"an edited workload": {edited, []string{gate.CannotTell, gate.Held}},
 	} {
-		got := lists.Map(analyse(t, c.runs, "GET: p99 < 1s").Gates, func(r compare.GateResult) string { return r.Outcome })
+		got := lists.Map(analyse(t, c.runs, "GET: p99 < 1s").Gates, func(r gate.Result) string { return r.Outcome })
 		if !slices.Equal(slices.Sorted(slices.Values(got)), c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
@@ -39,7 +40,7 @@ func TestAGateJudgesTheSeriesWithItsPart(t *testing.T) {
 
 func TestAGateOnAPercentileCountsTheRequestsOfItsBatch(t *testing.T) {
 	const nights, runsPerNight = 12, 3
-	for requests, want := range map[int64]string{99: compare.CannotTell, 100: compare.Held} {
+	for requests, want := range map[int64]string{99: gate.CannotTell, 100: gate.Held} {
 		runs := nightly(nights*runsPerNight, func(run int, rec *results.Record) {
 			rec.Config.Target = "redis://runner:6379"
 			rec.Started = time.Date(2026, 2, 12+run/runsPerNight, 2, 0, run%runsPerNight, 0, time.UTC)

@@ -17,6 +17,7 @@ import (
 	"slotbench/internal/app/experiment/trend/changes"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
@@ -28,9 +29,9 @@ const Schema = 1
 
 // History is all that trend has found. docs/reference/record-format.md describes its JSON.
 type History struct {
-	Schema int                  `json:"schema"`
-	Series []Series             `json:"lines"` // the series with the newest run comes first
-	Gates  []compare.GateResult `json:"gates"`
+	Schema int           `json:"schema"`
+	Series []Series      `json:"lines"` // the series with the newest run comes first
+	Gates  []gate.Result `json:"gates"`
 	// Unfit is true if a gate did not pass, and its runs are not VALID or unreadable.
 	Unfit      bool         `json:"unfit"`
 	Unreadable []Unreadable `json:"unreadable"`
@@ -81,13 +82,13 @@ type Change struct {
 	From   int    `json:"from"` // the last run at the old baseline
 	To     int    `json:"to"`   // the first run at the new baseline
 	// The change may also lie elsewhere between the runs Earliest and Latest.
-	Earliest int              `json:"earliest"`
-	Latest   int              `json:"latest"`
-	Before   float64          `json:"before"`
-	After    float64          `json:"after"`
-	Size     float64          `json:"size"`     // 0.18: a rise by 18 %
-	Interval compare.Interval `json:"interval"` // of Size
-	With     []Fact           `json:"with"`     // what else changed in the records
+	Earliest int           `json:"earliest"`
+	Latest   int           `json:"latest"`
+	Before   float64       `json:"before"`
+	After    float64       `json:"after"`
+	Size     float64       `json:"size"`     // 0.18: a rise by 18 %
+	Interval gate.Interval `json:"interval"` // of Size
+	With     []Fact        `json:"with"`     // what else changed in the records
 }
 
 // Options holds the choices of the user.
@@ -171,7 +172,7 @@ func (s *Series) follow(metrics []*assess.Metric) {
 				Metric: mh.Metric, Drift: c.Drift, Worse: (c.After > c.Before) != mh.Higher,
 				From: s.Batches[c.From].Last, To: s.Batches[c.To].First, Earliest: earliest, Latest: latest,
 				Before: c.Before, After: c.After, Size: c.After/c.Before - 1,
-				Interval: compare.Interval{Low: c.Low - 1, High: c.High - 1},
+				Interval: gate.Interval{Low: c.Low - 1, High: c.High - 1},
 				With:     facts.changedBetween(earliest, latest),
 			})
 		}

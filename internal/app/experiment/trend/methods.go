@@ -7,7 +7,6 @@ import (
 	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/assess"
-	"slotbench/results/compare"
 )
 
 // A change in loadgen's own method is no change of the target. It ends the history of the
@@ -33,7 +32,7 @@ func (s *Series) otherMethod(m *assess.Metric) func(*results.Record) string {
 
 // lostBaseline reports whether a gate cannot tell because another method has ended the history
 // of its metric, while the newest value is usable. The verdict is then not what keeps it from passing.
-func (s *Series) lostBaseline(m *assess.Metric, r compare.GateResult) bool {
+func (s *Series) lostBaseline(m *assess.Metric, r gate.Result) bool {
 	otherMethod := s.otherMethod(m)
 	ended := slices.ContainsFunc(s.records, func(rec *results.Record) bool { return otherMethod(rec) != "" })
 	return ended && r.Reason == gate.NotMeasured && !math.IsNaN(s.metricHistory(m).median(s.newestBatch()))

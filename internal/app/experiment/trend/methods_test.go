@@ -3,8 +3,8 @@ package trend
 import (
 	"testing"
 
+	"slotbench/internal/text/gate"
 	"slotbench/results"
-	"slotbench/results/compare"
 )
 
 // From the tenth night on, runs search for their connections, and find other ones each night.
@@ -53,7 +53,7 @@ func TestAnotherMethodEndsOnlyItsMetrics(t *testing.T) {
 				c.change(rec)
 			}
 		}), c.ends+" < +10%", c.keeps+" < +10%")
-		if len(h.Series) != 1 || h.Gates[0].Outcome != compare.CannotTell || h.Gates[1].Outcome != compare.Held {
+		if len(h.Series) != 1 || h.Gates[0].Outcome != gate.CannotTell || h.Gates[1].Outcome != gate.Held {
 			t.Errorf("%s: %d series, gates %+v", name, len(h.Series), h.Gates)
 		}
 	}
@@ -68,7 +68,7 @@ func TestLongerKeysDoNotMakeANoisyNightUnfit(t *testing.T) {
 				rec.Verdict.Status = verdict
 			}
 		}), "memory < +10%")
-		if h.Gates[0].Outcome != compare.CannotTell || h.Unfit != unfit {
+		if h.Gates[0].Outcome != gate.CannotTell || h.Unfit != unfit {
 			t.Errorf("%s: unfit is %v, gates %+v", verdict, h.Unfit, h.Gates)
 		}
 	}

@@ -50,10 +50,10 @@ func (s *Series) assessUnder(gates []compare.Gate) {
 	s.assessed = assess.All(s.records)
 	for i, rec := range s.records {
 		limits := assess.DecidingLimits(s.errorGates, func(g compare.Gate) string { return g.Metric.Name }, rec)
-		if len(limits) > 0 && compare.Worst(compare.JudgeRun(limits, rec)) == compare.Held {
+		if len(limits) > 0 && compare.Worst(compare.JudgeRun(limits, rec)) == gate.Held {
 			s.assessed[i] = s.assessed[i].WithoutRequestErrors()
 		}
-		if len(lossGates) > 0 && compare.Worst(compare.JudgeRun(lossGates, rec)) == compare.Held {
+		if len(lossGates) > 0 && compare.Worst(compare.JudgeRun(lossGates, rec)) == gate.Held {
 			s.assessed[i] = s.assessed[i].WithoutLostMessages()
 		}
 	}

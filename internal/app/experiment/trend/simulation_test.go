@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"slotbench/internal/testkit"
+	"slotbench/internal/text/gate"
 	"slotbench/results"
 	"slotbench/results/compare"
 )
@@ -36,22 +37,22 @@ func simulatedNights(r *rand.Rand) (runs []compare.Run, perNight int) {
 
 func TestSimulatedBatches(t *testing.T) {
 	testkit.Long(t)
-	const gate = "p99 < +10%"
+	const limit = "p99 < +10%"
 	r := rand.New(rand.NewPCG(*seed, 0))
 	var alarms, refused, missed int
 	for range *histories {
 		runs, perNight := simulatedNights(r)
-		h := analyse(t, runs, gate)
+		h := analyse(t, runs, limit)
 		if s := h.Series[0]; len(s.Changes)+len(s.Outliers) > 0 {
 			alarms++
 		}
-		if h.Gates[0].Outcome != compare.Held {
+		if h.Gates[0].Outcome != gate.Held {
 			refused++
 		}
 		for _, run := range runs[len(runs)-perNight:] {
 			run.Record.Totals.Response.P99 *= 1.5
 		}
-		if analyse(t, runs, gate).Gates[0].Outcome != compare.Broken {
+		if analyse(t, runs, limit).Gates[0].Outcome != gate.Broken {
 			missed++
 		}
 	}

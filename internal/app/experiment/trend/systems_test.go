@@ -58,11 +58,11 @@ func TestAPersistentValueHasItsOwnSeries(t *testing.T) {
 			rec.Started = rec.Started.Add(time.Duration(server) * 10 * time.Hour)
 		},
 	} {
-		for tonight, want := range map[float64]string{1: compare.Held, 1.3: compare.Broken} {
+		for tonight, want := range map[float64]string{1: gate.Held, 1.3: gate.Broken} {
 			for _, second := range []float64{0.7, 1, 1.4} {
 				h := analyse(t, twoServers(tell, second, tonight), "p99 < +10%")
-				got := lists.Map(h.Gates, func(g compare.GateResult) string { return g.Outcome })
-				if !slices.Equal(got, []string{compare.Held, want}) || len(h.Series[0].Runs) != 15 {
+				got := lists.Map(h.Gates, func(g gate.Result) string { return g.Outcome })
+				if !slices.Equal(got, []string{gate.Held, want}) || len(h.Series[0].Runs) != 15 {
 					t.Errorf("%s, ×%g tonight, the second server ×%g: %q", name, tonight, second, lists.Map(h.Gates, gate.Text))
 				}
 			}
@@ -94,28 +94,28 @@ func TestGatesCannotTellWithInseparableSystems(t *testing.T) {
 		second, tonight float64
 		gate, want      string
 	}{
-		"commits, unchanged":      {commits, 1, 1, "p99 < +10%", compare.Held},
-		"ports, unchanged":        {ports, 1, 1, "p99 < +10%", compare.Held},
-		"commits":                 {commits, 1, 1.5, "p99 < +10%", compare.CannotTell},
-		"commits, absolute":       {commits, 1, 1.5, "p99 < 1.3ms", compare.CannotTell},
-		"commits of unlike speed": {commits, 2, 1, "p99 < +10%", compare.CannotTell},
-		"ports":                   {ports, 1, 1.5, "p99 < +30%", compare.CannotTell},
-		"ports of unlike speed":   {ports, 5, 1.5, "p99 < +10%", compare.CannotTell},
+		"commits, unchanged":      {commits, 1, 1, "p99 < +10%", gate.Held},
+		"ports, unchanged":        {ports, 1, 1, "p99 < +10%", gate.Held},
+		"commits":                 {commits, 1, 1.5, "p99 < +10%", gate.CannotTell},
+		"commits, absolute":       {commits, 1, 1.5, "p99 < 1.3ms", gate.CannotTell},
+		"commits of unlike speed": {commits, 2, 1, "p99 < +10%", gate.CannotTell},
+		"ports":                   {ports, 1, 1.5, "p99 < +30%", gate.CannotTell},
+		"ports of unlike speed":   {ports, 5, 1.5, "p99 < +10%", gate.CannotTell},
 		"commits, slow for six nights": {func(night, server int, rec *results.Record) {
 			commits(night, server, rec)
 			if server == 0 && night > 8 {
 				rec.Totals.Response.P99 *= 1.5
 			}
-		}, 1, 1, "p99 < +10%", compare.CannotTell},
+		}, 1, 1, "p99 < +10%", gate.CannotTell},
 		"a fix in the same night": {func(night, server int, rec *results.Record) {
 			commits(night, server, rec)
 			if server == 1 && night < 14 {
 				rec.Name = ""
 			}
-		}, 1, 1.5, "p99 < +10%", compare.Held},
+		}, 1, 1.5, "p99 < +10%", gate.Held},
 	} {
 		got := analyse(t, twoServers(c.tell, c.second, c.tonight), c.gate).Gates[0]
-		if got.Outcome != c.want || strings.Contains(got.Why, "--label system=") != (c.want == compare.CannotTell) {
+		if got.Outcome != c.want || strings.Contains(got.Why, "--label system=") != (c.want == gate.CannotTell) {
 			t.Errorf("%s: want %s, got %s", name, c.want, gate.Text(got))
 		}
 	}

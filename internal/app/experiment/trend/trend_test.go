@@ -16,10 +16,10 @@ import (
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/gate"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
-	"slotbench/results/report"
 )
 
 // nightly returns a run for each night from 12 February on. Their p99 scatters by 2 %
@@ -79,7 +79,7 @@ func TestAStepIsToldWithWhatElseChanged(t *testing.T) {
 	if all := h.Series[0].Changes; len(all) != 1 || all[0].Interval.Low > 0.18 || all[0].Interval.High < 0.18 || !all[0].Worse {
 		t.Fatalf("got %+v, want one rise by 18 %%", all)
 	}
-	text := written(t, h, report.FormatTable)
+	text := written(t, h, output.Table)
 	for _, want := range []string{"between 3 and 4 March, with server version 9.0.1 → 9.1.0 and commit c19 → c20.", "of 6 runs, on 22 February,"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
@@ -128,7 +128,7 @@ func TestZerosAndGapsAreNotCalledNoChange(t *testing.T) {
 		"p50":       {"No change was found in 19 runs from 12 February to 2 March."},
 	} {
 		h := Analyse(Stored{Runs: runs}, Options{Metrics: []*assess.Metric{metricNamed(metric)}})
-		text := strings.Join(strings.Fields(written(t, h, report.FormatTable)), " ")
+		text := strings.Join(strings.Fields(written(t, h, output.Table)), " ")
 		for _, want := range wants {
 			if !strings.Contains(text, want) || strings.Contains(text, "No change") != (metric == "p50") {
 				t.Errorf("want only %q in\n%s", want, text)
@@ -169,29 +169,29 @@ func TestGatesHoldTheNewestRunAgainstTheHistory(t *testing.T) {
 		verdict string
 		want    string
 	}{
-		{"p99 < +10%", 12, 1030, results.Valid, compare.Held},
-		{"p99 < +10%", 12, 1200, results.Valid, compare.Broken},
-		{"p99 < +1%", 12, 1035, results.Valid, compare.CannotTell},
-		{"p99 < -20%", 12, 1000, results.Valid, compare.Broken},
-		{"p99 > -10%", 12, 800, results.Valid, compare.Broken},
-		{"p99 > -10%", 12, 1200, results.Valid, compare.Held},
-		{"p99 < +10%", 5, 1000, results.Valid, compare.CannotTell},
-		{"p99 < +10%", 6, 1000, results.Valid, compare.Held},
-		{"cpu < +10%", 12, 1000, results.Valid, compare.CannotTell},
-		{"p99 < 2ms", 1, 1000, results.Valid, compare.Held},
-		{"p99 < +10%", 12, 1000, results.Errors, compare.CannotTell},
-		{"p99 < 2ms", 12, 1000, results.Errors, compare.CannotTell},
-		{"p99 < +10%", 12, 1000, results.ShortOffered, compare.CannotTell},
-		{"p99 < +10%", 12, 2000, results.ClientBound, compare.CannotTell},
-		{"p99 < +10%", 12, 1000, results.Unsteady, compare.Held},
-		{"errors < 1%", 12, 1000, results.ClientBound, compare.Held},
+		{"p99 < +10%", 12, 1030, results.Valid, gate.Held},
+		{"p99 < +10%", 12, 1200, results.Valid, gate.Broken},
+		{"p99 < +1%", 12, 1035, results.Valid, gate.CannotTell},
+		{"p99 < -20%", 12, 1000, results.Valid, gate.Broken},
+		{"p99 > -10%", 12, 800, results.Valid, gate.Broken},
+		{"p99 > -10%", 12, 1200, results.Valid, gate.Held},
+		{"p99 < +10%", 5, 1000, results.Valid, gate.CannotTell},
+		{"p99 < +10%", 6, 1000, results.Valid, gate.Held},
+		{"cpu < +10%", 12, 1000, results.Valid, gate.CannotTell},
+		{"p99 < 2ms", 1, 1000, results.Valid, gate.Held},
+		{"p99 < +10%", 12, 1000, results.Errors, gate.CannotTell},
+		{"p99 < 2ms", 12, 1000, results.Errors, gate.CannotTell},
+		{"p99 < +10%", 12, 1000, results.ShortOffered, gate.CannotTell},
+		{"p99 < +10%", 12, 2000, results.ClientBound, gate.CannotTell},
+		{"p99 < +10%", 12, 1000, results.Unsteady, gate.Held},
+		{"errors < 1%", 12, 1000, results.ClientBound, gate.Held},
 	} {
 		runs := nightly(c.runs, func(int, *results.Record) {})
 		newest := runs[c.runs-1].Record
 		newest.Totals.Response.P99 = c.p99
 		newest.Verdict.Status = c.verdict
 		h := analyse(t, runs, c.gate)
-		if got := h.Gates[0]; got.Outcome != c.want || h.Unfit != (c.verdict != results.Valid && c.want != compare.Held) {
+		if got := h.Gates[0]; got.Outcome != c.want || h.Unfit != (c.verdict != results.Valid && c.want != gate.Held) {
 			t.Errorf("%+v: %s", c, gate.Text(got))
 		}
 	}
@@ -207,15 +207,15 @@ func TestGatesJudgeEverySeriesOfTheLastNight(t *testing.T) {
 		})
 	}
 	h := analyse(t, slices.Concat(series("a", 12, 1000), series("b", 12, 2000), series("ended", 11, 2000)), "p99 < +10%")
-	got := lists.Map(h.Gates, func(g compare.GateResult) string { return g.Side + " " + g.Outcome })
+	got := lists.Map(h.Gates, func(g gate.Result) string { return g.Side + " " + g.Outcome })
 	if want := []string{"a held", "b broken"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	const stopped = "ended: Its runs have stopped: the last one is from 22 February"
-	if text := written(t, h, report.FormatTable); !strings.Contains(text, stopped) {
+	if text := written(t, h, output.Table); !strings.Contains(text, stopped) {
 		t.Errorf("no %q in\n%s", stopped, text)
 	}
-	if got := h.Omissions(report.FormatJSON); len(got) != 1 || !strings.HasPrefix(got[0], stopped) {
+	if got := h.Omissions(output.JSON); len(got) != 1 || !strings.HasPrefix(got[0], stopped) {
 		t.Errorf("next to JSON: %q", got)
 	}
 }
@@ -239,7 +239,7 @@ func TestADamagedRecordStopsGatesOnlyIfItMayBeTheNewest(t *testing.T) {
 	dir := store(t, nightly(12, func(int, *results.Record) {}))
 	limit, _ := compare.ParseGate("p99 < +10%")
 	put(t, filepath.Join(dir, "notes.json"), []byte("[]"))
-	for _, step := range [][2]string{{"night-003/run.json", compare.Held}, {"night-012/undo.json", compare.CannotTell}} {
+	for _, step := range [][2]string{{"night-003/run.json", gate.Held}, {"night-012/undo.json", gate.CannotTell}} {
 		put(t, filepath.Join(dir, step[0]), []byte(`{"schema": 1, "na`))
 		stored, err := Read(t.Context(), []string{filepath.Join(dir, "*"), filepath.Join(dir, "night-011", results.RunFile)}, func(float64) {})
 		if err != nil || len(stored.Runs) != 11 {
@@ -269,7 +269,7 @@ func TestAKeptHistoryGivesTheSameReports(t *testing.T) {
 			t.Errorf("%s differs", format)
 		}
 	}
-	for format, unsafe := range map[string]string{report.FormatHTML: "<script>", report.FormatTable: "\x1b", report.FormatCSV: "\n="} {
+	for format, unsafe := range map[string]string{output.HTML: "<script>", output.Table: "\x1b", output.CSV: "\n="} {
 		if strings.Contains(written(t, h, format), unsafe) {
 			t.Errorf("%s holds %q", format, unsafe)
 		}
@@ -285,7 +285,7 @@ func TestAHistoryWithoutBatchesIsStillRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := written(t, h, report.FormatTable); !strings.Contains(text, "p99 of 1 run, on 2 March: the run is UNSTEADY") {
+	if text := written(t, h, output.Table); !strings.Contains(text, "p99 of 1 run, on 2 March: the run is UNSTEADY") {
 		t.Error(text)
 	}
 }
@@ -346,10 +346,10 @@ func TestWorstCasesAreJudgedByTheWorstRun(t *testing.T) {
 		gate, outcome string
 		value         float64
 	}{
-		{"max < 1s", compare.Broken, 1.5e6},
-		{"max < 2s", compare.Held, 1.5e6},
-		{"downtime < 1s", compare.Broken, 5},
-		{"downtime < 9s", compare.CannotTell, 5},
+		{"max < 1s", gate.Broken, 1.5e6},
+		{"max < 2s", gate.Held, 1.5e6},
+		{"downtime < 1s", gate.Broken, 5},
+		{"downtime < 9s", gate.CannotTell, 5},
 	} {
 		if got := analyse(t, runs, c.gate).Gates[0]; got.Outcome != c.outcome || got.Value == nil || *got.Value != c.value {
 			t.Errorf("got %+v, want %+v", got, c)
@@ -358,7 +358,7 @@ func TestWorstCasesAreJudgedByTheWorstRun(t *testing.T) {
 }
 
 func TestALimitOnFailedIterationsAcceptsOnlyTheirErrors(t *testing.T) {
-	for failedRequests, want := range map[int64]string{100: compare.Held, 101: compare.CannotTell} {
+	for failedRequests, want := range map[int64]string{100: gate.Held, 101: gate.CannotTell} {
 		runs := nightly(12, func(int, *results.Record) {})
 		newest := runs[len(runs)-1].Record
 		newest.Verdict.Status = results.Errors

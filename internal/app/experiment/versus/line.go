@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/results/assess"
 	"slotbench/results/compare"
 )
@@ -41,7 +42,7 @@ func OfTests(runs []compare.Run, notRun []string) (*Report, error) {
 	c.Gates = nil
 	for i, test := range c.Tests {
 		if i < len(runs) {
-			test.Gates = lists.Map(runs[i].Record.Gates, func(g compare.GateResult) compare.GateResult {
+			test.Gates = lists.Map(runs[i].Record.Gates, func(g gate.Result) gate.Result {
 				g.Side = system
 				g.Test = test.Test
 				return g

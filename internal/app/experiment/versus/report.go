@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/app/experiment"
 	"slotbench/internal/app/run/rundir"
 	"slotbench/internal/base/lists"
+	"slotbench/internal/text/gate"
 	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/assess"
@@ -85,7 +86,7 @@ const ComparisonFile = "comparison.json"
 
 func keepComparison(path string, c *compare.Comparison) error {
 	var text bytes.Buffer
-	if err := report.Comparison(&text, report.FormatJSON, c, report.Options{}); err != nil {
+	if err := report.Comparison(&text, output.JSON, c, report.Options{}); err != nil {
 		return err
 	}
 	return results.WriteFile(path, text.Bytes())
@@ -118,7 +119,7 @@ func ReadPart(dir, label string, primary *assess.Metric) (*Report, error) {
 		return nil, err
 	}
 	options := compare.Options{Primary: primary}
-	stored := compare.Comparison{Gates: []compare.GateResult{}}
+	stored := compare.Comparison{Gates: []gate.Result{}}
 	if path := filepath.Join(dir, labelled(ComparisonFile, label)); rundir.IsFile(path) { // a comparison that was killed has none
 		if err := rundir.ReadJSON(path, &stored); err != nil {
 			return nil, err
@@ -128,7 +129,7 @@ func ReadPart(dir, label string, primary *assess.Metric) (*Report, error) {
 		}
 	}
 	// They may have accepted errors. One that this release cannot parse only has its stored outcome.
-	options.Gates, _ = compare.ParseGates(lists.Map(stored.Gates, func(g compare.GateResult) string { return g.Gate }))
+	options.Gates, _ = compare.ParseGates(lists.Map(stored.Gates, func(g gate.Result) string { return g.Gate }))
 	found.Sides = explainMissing(found.Sides)
 	if found.Comparison, found.Failed = compare.Compare(found.Sides, options); found.Failed == nil {
 		found.Comparison.Gates = stored.Gates

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/run"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results/compare"
 	"slotbench/targets"
 	"slotbench/targets/admin"
@@ -85,7 +86,7 @@ func sameServer(ctx context.Context, first, second *run.Setup, mayWrite bool) (w
 func shareRunID(ctx context.Context, a, b targets.Cluster) bool {
 	ours, _ := a.Stats(ctx) // a server that does not answer has no id
 	theirs, _ := b.Stats(ctx)
-	return slices.ContainsFunc(ours, func(one targets.NodeStats) bool {
-		return one.RunID != "" && slices.ContainsFunc(theirs, func(other targets.NodeStats) bool { return other.RunID == one.RunID })
+	return slices.ContainsFunc(ours, func(one serverinfo.Stats) bool {
+		return one.RunID != "" && slices.ContainsFunc(theirs, func(other serverinfo.Stats) bool { return other.RunID == one.RunID })
 	})
 }

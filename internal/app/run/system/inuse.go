@@ -54,8 +54,8 @@ func othersLoad(ctx context.Context, cluster targets.Cluster) (perSec int64, err
 
 // seemsBusy reports whether the primaries' own rates add up to busyServer, or one
 // of them is unknown.
-func seemsBusy(ctx context.Context, cluster targets.Cluster, stats []targets.NodeStats) bool {
-	perSec, err := fanout.Map(ctx, stats, fanout.NoTimeout, func(ctx context.Context, i int, node targets.NodeStats) (int64, error) {
+func seemsBusy(ctx context.Context, cluster targets.Cluster, stats []serverinfo.Stats) bool {
+	perSec, err := fanout.Map(ctx, stats, fanout.NoTimeout, func(ctx context.Context, i int, node serverinfo.Stats) (int64, error) {
 		if node.Replica || node.Commands < 0 { // without the counter, there is nothing more to learn
 			return 0, nil
 		}
@@ -71,7 +71,7 @@ const useSample = 400 * time.Millisecond
 
 // othersPerSec returns the rate of commands on the primaries between two
 // readings of their statistics, without those that othersLoad sent.
-func othersPerSec(before, after []targets.NodeStats, elapsed time.Duration) int64 {
+func othersPerSec(before, after []serverinfo.Stats, elapsed time.Duration) int64 {
 	const own = 1 // the first INFO
 	commands := int64(0)
 	for i, node := range before[:min(len(before), len(after))] {

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/targets"
 )
 
@@ -24,10 +25,10 @@ func (l *lately) Command(context.Context, int, ...string) (string, error) {
 	return "instantaneous_ops_per_sec:50000\r\n", nil
 }
 
-func (l *lately) Stats(context.Context) ([]targets.NodeStats, error) {
+func (l *lately) Stats(context.Context) ([]serverinfo.Stats, error) {
 	l.own++
 	commands := 1e6 + l.own + l.perSec*time.Since(l.began).Milliseconds()/1000
-	return []targets.NodeStats{{Commands: commands}, {Commands: commands, Replica: true}}, nil
+	return []serverinfo.Stats{{Commands: commands}, {Commands: commands, Replica: true}}, nil
 }
 
 func TestPreviousRunIsNoOtherClient(t *testing.T) {

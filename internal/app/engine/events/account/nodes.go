@@ -8,6 +8,7 @@ import (
 	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/base/lists"
 	"slotbench/internal/load/timeline"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -205,7 +206,7 @@ func (f *filler) levelsOf(addr string) (levels []diagnosis.Level) {
 		readings = append(readings, s.Readings.First, s.Readings.Opening, s.Readings.Handover, s.Readings.Closing)
 	}
 	for _, r := range readings {
-		if stats := lists.Find(r.Nodes, func(n *targets.NodeStats) bool { return n.Addr == addr }); stats != nil {
+		if stats := lists.Find(r.Nodes, func(n *serverinfo.Stats) bool { return n.Addr == addr }); stats != nil {
 			levels = append(levels, diagnosis.Level{Asked: r.Asked, Answered: r.Answered, Contents: diagnosis.ContentsOf(*stats)})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"slotbench/internal/base/lists"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
 	"slotbench/results"
 	"slotbench/targets"
@@ -12,7 +13,7 @@ import (
 
 // Reading holds the statistics of the nodes at some instant between two times.
 type Reading struct {
-	Nodes           []targets.NodeStats
+	Nodes           []serverinfo.Stats
 	Asked, Answered time.Time
 }
 
@@ -21,7 +22,7 @@ func (r Reading) took() time.Duration { return r.Answered.Sub(r.Asked) }
 func (r Reading) at() time.Time { return r.Asked.Add(r.took() / 2) }
 
 // of returns the statistics of a node, or nil if it did not answer.
-func (r Reading) of(node int) *targets.NodeStats {
+func (r Reading) of(node int) *serverinfo.Stats {
 	if node >= len(r.Nodes) || r.Nodes[node].Addr == "" {
 		return nil
 	}
@@ -30,8 +31,8 @@ func (r Reading) of(node int) *targets.NodeStats {
 
 // MoveReadings holds what the nodes reported around a migration.
 type MoveReadings struct {
-	Moves []targets.Move      // of the first pass; after a failover, they differ from the planned ones
-	Nodes []targets.NodeStats // before the mover's checks
+	Moves []targets.Move     // of the first pass; after a failover, they differ from the planned ones
+	Nodes []serverinfo.Stats // before the mover's checks
 
 	Opening, Handover Reading // just before and after the first pass
 	Last              Reading // after the last pass

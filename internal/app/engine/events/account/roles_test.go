@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"slotbench/internal/app/engine/metrics"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/results"
 	"slotbench/targets"
 )
@@ -15,7 +16,7 @@ func readingAt(second int64, cpuMillis ...int64) Reading {
 	at := time.Unix(second, 0)
 	r := Reading{Asked: at.Add(-100 * time.Millisecond), Answered: at.Add(100 * time.Millisecond)}
 	for node, n := range cpuMillis {
-		r.Nodes = append(r.Nodes, targets.NodeStats{Addr: fmt.Sprint(node), CPU: time.Duration(n) * time.Millisecond, Keys: n, UsedBytes: 10 * n})
+		r.Nodes = append(r.Nodes, serverinfo.Stats{Addr: fmt.Sprint(node), CPU: time.Duration(n) * time.Millisecond, Keys: n, UsedBytes: 10 * n})
 	}
 	return r
 }

@@ -11,8 +11,8 @@ import (
 	"slotbench/internal/app/engine/foreignmoves"
 	"slotbench/internal/app/engine/processwatch"
 	"slotbench/internal/app/engine/targetstate"
+	"slotbench/internal/redis/serverinfo"
 	"slotbench/internal/redis/slot"
-	"slotbench/targets"
 )
 
 // Nodes knows which nodes of the target are down or have been, during the whole run.
@@ -82,7 +82,7 @@ func (n *Nodes) NoteInterrupted(nodes ...int) {
 func (n *Nodes) Release(node int) { n.guard.Release(node) }
 
 // Expect guards the process of a node that has been started.
-func (n *Nodes) Expect(node int, stats targets.NodeStats) { n.guard.Expect(node, stats) }
+func (n *Nodes) Expect(node int, stats serverinfo.Stats) { n.guard.Expect(node, stats) }
 
 // NoteProgram records that a program begins, which may change anything.
 func (n *Nodes) NoteProgram() {
@@ -99,16 +99,16 @@ const AskAwayLimit = 2 * time.Second
 // exiting or coming back. With them, the run can continue while a node is down.
 func (n *Nodes) absenceHooks(ctx context.Context) *processwatch.Hooks {
 	return &processwatch.Hooks{
-		Ask: func(node int) targets.NodeStats {
+		Ask: func(node int) serverinfo.Stats {
 			asking, cancel := context.WithTimeout(ctx, AskAwayLimit)
 			defer cancel()
 			if _, err := n.Target.Cluster.Command(asking, node, "PING"); err != nil {
-				return targets.NodeStats{} // the node does not answer, so asking the others would be useless
+				return serverinfo.Stats{} // the node does not answer, so asking the others would be useless
 			}
 			if stats, _ := n.Target.Cluster.Stats(asking); node < len(stats) {
 				return stats[node]
 			}
-			return targets.NodeStats{}
+			return serverinfo.Stats{}
 		},
 		Owns: func(node int) bool {
 			asking, cancel := context.WithTimeout(ctx, AskAwayLimit)
@@ -140,7 +140,7 @@ func (n *Nodes) servedByOthers(ctx context.Context, node int) bool {
 
 // ExcuseEmptied counts the nodes as down that others have emptied, and may have shut down. After a
 // program, so does each silent node that has no slots in now, which may be nil.
-func (n *Nodes) ExcuseEmptied(now *slot.Topology, stats []targets.NodeStats) {
+func (n *Nodes) ExcuseEmptied(now *slot.Topology, stats []serverinfo.Stats) {
 	for node := range n.Slots.KnownNodes() {
 		if n.isEmptied(node) {
 			n.SetDown(node, true)
