@@ -30,4 +30,3 @@ func TestChoose(t *testing.T) {
 		}
 	}
 }
-
