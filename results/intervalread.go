@@ -155,5 +155,5 @@ const backlogSigmas = 5
 
 // isSteady reports whether the target rate holds throughout, and is not the mean of phases or a trace.
 func isSteady(c Config) bool {
-	return c.RateChosen || c.RateFrom == "given" || c.RateFrom == "half of the probe"
+	return c.RateChosen || c.RateFrom == "given" || c.RateFrom == "half of the peak"
 }

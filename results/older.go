@@ -42,6 +42,7 @@ func (r *Record) upgrade(text []byte) error {
 		r.hideCommands()
 		r.hideSecrets()
 		r.Command = storedline.Rewrite(r.Command, r.Config.MigrateSlots)
+		r.Config.RateFrom = strings.Replace(r.Config.RateFrom, "the probe", "the peak", 1)
 		r.Totals.deriveLowerBounds()
 		r.deriveWaits()
 	}

@@ -33,7 +33,7 @@ type OperatorTask struct {
 	Lost        int64    `json:"lost_writes"` // acknowledged writes that were lost
 	Verdict     string   `json:"verdict"`
 	Error       string   `json:"error,omitempty"`
-	Strategy    string   `json:"strategy"`          // how slots moved: atomic or key-by-key; "": none did, but see Method
+	Strategy    string   `json:"strategy"`          // how slots moved: atomic or key-by-key; "": none did
 	KeptDown    float64  `json:"kept_down_seconds"` // the fixed time for which the run kept nodes down, in total
 	TakenOver   bool     `json:"taken_over"`        // a replica took the slots of a dead node
 	// P99DuringLowerBound is true if the p99 of a step fell among requests without a reply.

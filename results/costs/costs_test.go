@@ -1,6 +1,7 @@
 package costs
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -40,6 +41,10 @@ func TestOperatingDifferences(t *testing.T) {
 		for i := range rows {
 			rows[i].Target = "r"
 			rows[i].Product = "p"
+		}
+		stored, _ := json.Marshal(rows) // they have only plain fields
+		if err := json.Unmarshal(stored, &rows); err != nil {
+			t.Fatal(err)
 		}
 		if got := strings.Join((&OperatingCosts{Tasks: rows}).differences(), "\n"); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q in it", got, want)

@@ -32,14 +32,14 @@ func (r *OperatorTask) failure() notice.List { return tables.Failure(r.Task+", "
 
 func (all *OperatingCosts) tasksSection() human.Section {
 	t := human.NewTable("task", "system", "commands", "time", "p99 before", "during", "errors", "no service", "lost").Texts(1).Named(human.Summary)
-	mixed := slices.ContainsFunc(all.Tasks, func(r OperatorTask) bool { return r.Method() == "atomic" })
+	mixed := slices.ContainsFunc(all.Tasks, func(r OperatorTask) bool { return r.Strategy == "atomic" })
 	for i, r := range all.Tasks {
 		task := tables.SystemCell(r.Task, all.Started, r.Target, r.Product, all.Tool) // its systems are local
 		if i > 0 && r.Task == all.Tasks[i-1].Task {
 			task.Text = ""
 		}
-		system := human.Shown(r.System()).With("control", r.Control).With("task", r.Task).With("method", r.Method())
-		if mixed && r.Method() == "key-by-key" {
+		system := human.Shown(r.System()).With("control", r.Control).With("task", r.Task).With("method", r.Strategy)
+		if mixed && r.Strategy == "key-by-key" {
 			system.Text += "*"
 		}
 		cells := append([]human.Cell{task, system}, tables.CellsIf(r.Product != "",

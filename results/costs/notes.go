@@ -23,26 +23,6 @@ const (
 // System names the row's system in reports.
 func (r *OperatorTask) System() string { return systemText(r.Target, r.Control) }
 
-// Method returns how the task moved slots, or "" if it moved none. Rows without
-// Strategy were stored when only raft moved slots atomically.
-func (r *OperatorTask) Method() string {
-	switch {
-	case r.Strategy != "":
-		return r.Strategy
-	case !slices.Contains([]string{AddNode, RemoveNode, MoveSlots}, r.Task):
-		return ""
-	case r.Control == "raft":
-		return "atomic"
-	}
-	return "key-by-key"
-}
-
-// IncludesWait reports whether Seconds includes the fixed time for which nodes
-// were kept down, as it does in rows that were stored without KeptDown.
-func (r *OperatorTask) IncludesWait() bool {
-	return r.KeptDown == 0 && (r.Task == LoseNode || r.Task == RestartNodes)
-}
-
 // systemsWhere returns the names of the systems that have a matching row with figures.
 func (all *OperatingCosts) systemsWhere(match func(r *OperatorTask) bool) (names []string) {
 	for i := range all.Tasks {
@@ -62,8 +42,8 @@ func (all *OperatingCosts) differences() (notes []string) {
 			notes = append(notes, strings.Join(systems, "; ")+": "+fmt.Sprintf(format, args...))
 		}
 	}
-	atomic := all.systemsWhere(func(r *OperatorTask) bool { return r.Method() == "atomic" })
-	byKey := all.systemsWhere(func(r *OperatorTask) bool { return r.Method() == "key-by-key" })
+	atomic := all.systemsWhere(func(r *OperatorTask) bool { return r.Strategy == "atomic" })
+	byKey := all.systemsWhere(func(r *OperatorTask) bool { return r.Strategy == "key-by-key" })
 	say(atomic, "slots move atomically.")
 	if len(atomic) == 0 {
 		say(byKey, "slots move key by key.")

@@ -131,7 +131,7 @@ func loadText(rec *results.Record) string {
 	if rec.Replay != nil {
 		return fmt.Sprintf("%s on average (%s), %s", human.Ops(c.RatePerSec), c.RateFrom, clients)
 	}
-	from := strings.Replace(c.RateFrom, "the probe", "the peak", 1) // the record keeps its released wording
+	from := c.RateFrom
 	if rec.Probe != nil {
 		from = strings.TrimSpace(fmt.Sprintf("%s, peak throughput %s", from, human.Ops(rec.Probe.OpsPerSec)))
 	}

@@ -33,7 +33,7 @@ func full() *results.Record {
 		Verdict: results.Verdict{Status: results.Valid},
 		Config: results.Config{
 			Target: "embedded", Driver: "wire", Seed: 1, Keys: 100_000, Arrival: "poisson", RatePerSec: 20037,
-			RateFrom: "half of the probe", Connections: 50, Threads: 1, Pipeline: 1, DurationSeconds: 10, MigrateSlots: 100, MigrateAtShare: 0.5,
+			RateFrom: "half of the peak", Connections: 50, Threads: 1, Pipeline: 1, DurationSeconds: 10, MigrateSlots: 100, MigrateAtShare: 0.5,
 		},
 		Environment: results.Environment{OS: "linux", Arch: "amd64", CPUModel: "Example 7", CPUs: 2, SharedHost: true, StealShare: 0.013, PressureShare: 0.21},
 		Target:      results.Target{Product: "slotbench reference", Version: "0.1", Mode: "cluster", Launched: true},

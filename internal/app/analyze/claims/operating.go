@@ -91,8 +91,8 @@ func (run *OperateRun) pairs() (chosen []pair) {
 // planes, or "".
 func (p pair) unlike() string {
 	switch {
-	case p.gossip.Method() != p.raft.Method():
-		return "slots moved " + p.gossip.Method() + " with gossip and " + p.raft.Method() + " with consensus"
+	case p.gossip.Strategy != p.raft.Strategy:
+		return "slots moved " + p.gossip.Strategy + " with gossip and " + p.raft.Strategy + " with consensus"
 	case p.gossip.IncludesWait() || p.raft.IncludesWait():
 		return "they are mostly a fixed wait"
 	}

@@ -68,7 +68,7 @@ func (r *Report) bars(title string, seconds func(costs.OperatorTask) *float64) [
 			bar.Value = *value
 			bar.Text = human.Seconds(*value)
 		}
-		if succeeded(row) && row.Method() == "key-by-key" {
+		if succeeded(row) && row.Strategy == "key-by-key" {
 			bar.Text += " by key"
 		}
 		chart.Bars = append(chart.Bars, bar)
