@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"slotbench/internal/base/notice"
 	"slotbench/internal/load/request"
 )
 
@@ -109,14 +108,6 @@ func (s *clientSeries) add(at int, from clientSecond) {
 	into.moved += from.moved
 	into.ask += from.ask
 	into.reads.merge(from.reads)
-}
-
-// Result returns the requests of each client, and a warning if the series have reached
-// their limit. Call it after the workers have ended.
-func (r *ClientRecorder) Result() (clients []ClientRequests, notices notice.List) {
-	var rec Record
-	r.Fill(&rec)
-	return rec.Clients, rec.Notices
 }
 
 // Fill is like Result, but adds the clients and the warning to a record.

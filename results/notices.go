@@ -1,7 +1,6 @@
 package results
 
 import (
-	"fmt"
 	"slices"
 
 	"slotbench/internal/base/lists"
@@ -47,9 +46,4 @@ func (r *Record) AllNotices() notice.List {
 		all.Add(lists.Map(r.Harm, TargetHarmed.New)...)
 	}
 	return all
-}
-
-// Harmf adds a change to an attached target that the run could not undo.
-func (r *Record) Harmf(format string, args ...any) {
-	r.Harm = append(r.Harm, fmt.Sprintf(format, args...))
 }

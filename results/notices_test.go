@@ -24,7 +24,7 @@ func TestAStoredRecordHasAllNotices(t *testing.T) {
 	rec := new(Record)
 	rec.Notify(notComputable.New("a"), lateReplies.New("b"))
 	rec.Partial = "interrupted"
-	rec.Harmf("d")
+	rec.Harm = []string{"d"}
 	for range 2 { // storing a record again adds nothing
 		text, err := Marshal(rec)
 		if err == nil {

@@ -258,7 +258,7 @@ func TestWarningsNameACauseOfOneSide(t *testing.T) {
 	a := changed(side("A", 3, 1), 3, cause("EVAL", results.OwnClient, 0.9), cause("SORT", results.OtherClient, 0.01))
 	b := changed(side("B", 3, 1), 3, cause("EVAL", results.OwnClient, 0.4), cause("KEYS", results.OtherClient, 0.6))
 	want := []string{"3 of 3 runs of B: slow requests fell into stalls by KEYS"}
-	if got := RunWarnings([]Side{a, b}); !slices.Equal(got, want) {
+	if got := RunNotices([]Side{a, b}).Texts(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -33,9 +33,6 @@ func records(runs []Run) []*results.Record {
 	return lists.Map(runs, func(run Run) *results.Record { return run.Record })
 }
 
-// RunWarnings returns the texts of RunNotices.
-func RunWarnings(sides []Side) []string { return RunNotices(sides).Texts() }
-
 // RunNotices returns what the runs of an experiment have noticed, the gravest first:
 // unequal memory, failed requests, causes of slow requests, warnings, the other verdicts with a reason,
 // stalls in dropped runs, and changes of the target between the runs of a side. Each

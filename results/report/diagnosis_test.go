@@ -74,7 +74,7 @@ func TestDiagnosisTextKeepsToItsLines(t *testing.T) {
 
 func TestPageMarksStallsWithTheirCauses(t *testing.T) {
 	var page bytes.Buffer
-	if err := HTML(&page, []*results.Record{stalled()}, []string{""}); err != nil {
+	if err := WriteRuns(&page, "html", []*results.Record{stalled()}, []string{""}, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	text := page.String()

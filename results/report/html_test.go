@@ -67,7 +67,7 @@ func measured() *results.Record {
 func pageOf(t *testing.T, records ...*results.Record) string {
 	t.Helper()
 	var out bytes.Buffer
-	if err := HTML(&out, records, nil); err != nil {
+	if err := WriteRuns(&out, "html", records, nil, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
@@ -133,7 +133,7 @@ func TestPageContent(t *testing.T) {
 	if strings.Count(several, `class="chapter">slotbench reference 0.1`) != 2 || !strings.Contains(several, "All metrics") {
 		t.Error("the page does not show the two runs side by side")
 	}
-	if err := HTML(io.Discard, nil, nil); err == nil {
+	if err := WriteRuns(io.Discard, "html", nil, nil, Options{}); err == nil {
 		t.Error("HTML succeeded without any record; want an error")
 	}
 }
@@ -236,7 +236,7 @@ func FuzzFiles(f *testing.F) {
 			return
 		}
 		_, _ = Files(rec, "run.json")
-		_ = HTML(io.Discard, []*results.Record{rec, rec}, nil)
+		_ = WriteRuns(io.Discard, "html", []*results.Record{rec, rec}, nil, Options{})
 	})
 }
 

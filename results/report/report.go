@@ -103,17 +103,8 @@ func RunOutput(rec *results.Record) output.Report {
 	return runsOutput([]*results.Record{rec}, []string{""}, Options{})
 }
 
-// Formats returns the names of the formats that Write has for every record.
-func Formats() []string { return certainFormats(runsOutput(nil, nil, Options{})) }
-
-// AllFormats returns Formats, and the tables that only some records have, such as csv-phases.
+// AllFormats returns the formats of a run, also the tables that only some records have, such as csv-phases.
 func AllFormats() []string { return runsOutput(nil, nil, Options{}).Formats() }
-
-// certainFormats returns the formats that no result lacks.
-func certainFormats(out output.Report) []string {
-	out.Tables = []string{human.Summary, tables.SheetName}
-	return out.Formats()
-}
 
 // CheckFormat returns an error if Write does not support the format.
 func CheckFormat(format string) error { return output.Check(format, AllFormats()) }

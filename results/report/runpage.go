@@ -1,23 +1,15 @@
 package report
 
 import (
-	"io"
 	"slices"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
-	"slotbench/internal/text/output"
 	"slotbench/results"
 	"slotbench/results/heads"
 	"slotbench/results/overtime"
 	"slotbench/results/tables"
 )
-
-// HTML writes the full reports of the records as one self-contained page, side
-// by side if there are several.
-func HTML(w io.Writer, records []*results.Record, paths []string) error {
-	return WriteRuns(w, output.HTML, records, paths, Options{})
-}
 
 // runsPage returns the document for the page of one or more runs, with a path for each.
 func runsPage(records []*results.Record, paths []string) *human.Document {

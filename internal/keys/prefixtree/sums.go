@@ -166,15 +166,6 @@ func (t *Totals) addSums(s *sums) {
 // LongestTTLSeconds returns the longest remaining time to live, or 0 if none is known.
 func (t *Totals) LongestTTLSeconds() uint64 { return t.sums.longest }
 
-// Unevenness returns the mean square of the keys' sizes over the square of their mean. It is 1 for
-// equal sizes, and stays the same if all sizes are multiplied by a factor.
-func (t *Totals) Unevenness() float64 {
-	if t.Bytes == 0 {
-		return 1
-	}
-	return float64(t.Keys) * t.sums.squares / (float64(t.Bytes) * float64(t.Bytes))
-}
-
 // Join adds the totals of other keys.
 func (t *Totals) Join(o *Totals) {
 	t.addSums(&o.sums)

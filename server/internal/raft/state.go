@@ -121,14 +121,6 @@ func (s *State) Node(id string) (n Node, found bool) {
 	return Node{}, false
 }
 
-// Owner returns the node that owns a slot.
-func (s *State) Owner(at slot.Slot) (n Node, owned bool) {
-	if owner := s.Owners[at]; owner != slot.NoOwner {
-		return s.Nodes[owner], true
-	}
-	return Node{}, false
-}
-
 // SlotsOf returns the slots that a node owns, as ranges in ascending order.
 func (s *State) SlotsOf(id string) []slot.Range {
 	at := s.Index(id)
