@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/text/human"
 	"slotbench/internal/text/shell"
 	"slotbench/results"
+	"slotbench/results/assess"
 	"slotbench/results/compare"
 	"slotbench/results/tables"
 )
@@ -140,8 +141,14 @@ func (h *headline) sideSummary(index int) []human.Field {
 		With("kind", "comparison").With("name", side.Name).With("workload", c.Workload).With("runs", side.Runs).With("metric", c.Primary).
 		With("throughput_low_ops_per_s", throughputLow).With("throughput_high_ops_per_s", throughputHigh).
 		With("p99_low_us", p99Low).With("p99_high_us", p99High).With("max_us", tables.If(side.MaxUS > 0, side.MaxUS)).
-		With("duration_s", tables.If(side.Seconds > 0, side.Seconds)).With("requests", tables.If(side.Seconds > 0, side.Requests)).
 		With("target_rate_ops_per_s", tables.If(side.RatePerSec > 0, side.RatePerSec)).With("pause_resolution_ms", side.PauseResolution)
+	if primary := side.Assessed(c.Primary); primary.Known {
+		row = row.With("unit", gate.UnitName(assess.Named(c.Primary).Unit))
+		row.Fields = append(row.Fields, human.Field{Name: "value", Value: primary.Value, Bound: primary.Bound()})
+	}
+	if side.Requests > 0 && side.Figure("errors") == nil { // errors are compared only if a gate asks for it
+		row = row.With("errors_share", float64(side.Errors)/float64(side.Requests))
+	}
 	row = withChange(row, change).With("outcome", change.Outcome).With("verdict", verdictOf(side))
 	row = tables.WithNotices(tables.WithGates(row, gate.OfSide(c.Gates, side.Name)), noticesOfSide(c, side))
 	return own.summaryFields(row)

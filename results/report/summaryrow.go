@@ -6,7 +6,6 @@ import (
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/text/human"
-	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/sent"
 	"slotbench/results/tables"
@@ -50,23 +49,11 @@ func (c cell) footnoteCodes() (codes []string) {
 
 // summaryFields returns the columns of a system. own has those that a run and a side of a comparison find differently.
 func (c *column) summaryFields(own human.Cell) []human.Field {
-	rec, counts := c.first(), c.counts
-	reasons := slices.Concat(lists.Map(c.records, func(r *results.Record) []string { return r.Verdict.Codes })...)
-	slices.Sort(reasons)
-	row := own.With("system", c.head.Whole()).With("cores", tables.If(rec.Config.Cores > 0, rec.Config.Cores)).
-		With("nodes", tables.If(rec.NodesAtStart() > 0, rec.NodesAtStart())).With("replicas", tables.If(rec.NodesAtStart() > 0, rec.Target.Replicas)).
-		With("labels", tables.Distinct(lists.Map(c.records, func(r *results.Record) string { return tables.Labels(r.Labels) }))).
-		With("connections", tables.If(len(c.records) > 0, counts.Connections)).With("errors", counts.Errors).
-		With("verdict_reasons", strings.Join(slices.Compact(reasons), " ")).
-		With("limited_by", tables.Distinct(lists.Map(assess.All(c.records), (*assess.Assessment).LimitedBy))).
-		With("hit_share", lists.MedianOf(c.records, func(r *results.Record) *float64 { return r.Totals.HitRatio })).
-		With("method", tables.Distinct(lists.Map(rec.Migrations, func(m results.Migration) string { return m.Strategy }))).
-		With("moved_slots", counts.MovedSlots).With("moved_keys", counts.MovedKeys).With("moved_bytes", counts.MovedBytes).
-		With("migration_median_of", tables.If(counts.MedianOfMoves > 0, counts.MedianOfMoves)).
-		With("checked_keys", tables.If(counts.CheckedKeys > 0, counts.CheckedKeys)).With("max_during_us", tables.FigureField(c.slowest("during.max")).Value).
+	row := own.With("system", c.head.Whole()).
+		With("max_during_us", tables.FigureField(c.slowest("during.max")).Value).
 		With("iteration_max_during_us", tables.FigureField(c.slowest("during.iteration.max")).Value)
-	metrics := tables.MetricFields(c.summaryFigure, hasMigration(c))
-	return slices.Concat(row.Fields, sent.Fields(rec), tables.JobsFields(c.records), metrics)
+	return slices.Concat(row.Fields, tables.SetupFields(c.first()), tables.RunsFields(c.records, c.counts),
+		sent.Fields(c.first()), tables.MetricFields(c.summaryFigure, hasMigration(c)))
 }
 
 // summaryFigure returns a figure for the summary, whose throughput is the achieved rate and never the peak.

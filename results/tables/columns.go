@@ -44,6 +44,11 @@ func Columns() []string {
 		words(serverColumns, loadColumns, verdictColumns))
 }
 
+// IsOfSeries reports whether only sweeps and capacity searches have a column.
+func IsOfSeries(column string) bool {
+	return slices.Contains(strings.Fields(settingColumns+" "+curveColumns+" "+capacityColumns), column)
+}
+
 // metricColumns returns the columns of all metrics. Those whose names begin with the same word stand together.
 func metricColumns() (names []string) {
 	topic := func(m *assess.Metric) string {

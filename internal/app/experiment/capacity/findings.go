@@ -2,12 +2,15 @@ package capacity
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"slotbench/internal/base/lists"
 	"slotbench/internal/base/notice"
 	"slotbench/internal/text/human"
 	"slotbench/results"
+	"slotbench/results/assess"
+	"slotbench/results/heads"
 	"slotbench/results/sent"
 	"slotbench/results/tables"
 )
@@ -76,7 +79,23 @@ func (s *Record) fields(f finding) []human.Field {
 			With("capacity_low_iterations_per_s", share*f.Low).With("capacity_high_iterations_per_s", share*f.High)
 	}
 	row = tables.WithNotices(tables.WithGates(row, f.Gates), s.allNotices())
-	return slices.Concat(row.Fields, sent.Fields(s.asRun()), s.verdictFields())
+	run := s.asRun()
+	row = row.With("system", heads.OfRuns([]*results.Record{run})[0].Whole())
+	return slices.Concat(row.Fields, s.trialFields(f), tables.SetupFields(run), sent.Fields(run), s.verdictFields())
+}
+
+// trialFields returns the rate and the latencies of the trial at a capacity.
+func (s *Record) trialFields(f finding) []human.Field {
+	trial := s.trialAt(f.CapacityFinding)
+	if !trial.Passed {
+		return nil
+	}
+	row := human.Cell{}.With("target_rate_ops_per_s", trial.RatePerSec)
+	for _, metric := range drawnMetrics {
+		micros := metricOf(trial, metric)
+		row = row.With(assess.Named(metric).Column(), tables.If(!math.IsNaN(micros), micros))
+	}
+	return row.Fields
 }
 
 // peakOf returns the highest throughput that a system has shown. Requests that come on a schedule

@@ -73,12 +73,13 @@ func systemOf(rec *results.Record) string {
 	return strings.Join(append([]string{rec.Config.Target}, rec.Config.SystemFlags...), " ")
 }
 
-// object returns the row for JSON: the Move, and the columns of its comparison that the Move lacks.
+// object returns the row for JSON: the Move, and the columns of CSV that the Move lacks.
 func (r row) object() any {
 	own := append(output.Flatten(new(output.Columns), &r.moveCost).Names(), "notices", "kind", "time")
 	others := map[string]any{}
-	for _, f := range r.compared.Summary() {
-		if !slices.Contains(own, f.Name) {
+	whole := tables.Row{Fields: slices.Concat(r.compared.Fields, r.fields())}
+	for _, f := range whole.Summary() {
+		if !slices.Contains(own, f.Name) && !tables.IsOfSeries(f.Name) {
 			others[f.Name] = f.Value
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"slotbench/results"
 	"slotbench/results/assess"
 	"slotbench/results/bycommand"
+	"slotbench/results/heads"
 	"slotbench/results/report"
 	"slotbench/results/sent"
 	"slotbench/results/tables"
@@ -88,7 +89,7 @@ func (r *Result) mainRow(p Point) tables.Row {
 	row = tables.WithNotices(row, r.allNotices())
 	primary := human.Field{Name: "value", Value: p.estimate(r.Metric).number(), Bound: p.figure(r.Metric).Bound()}
 	fields := slices.Concat(row.Fields, r.settingFields(&p), tables.MetricFields(p.figure, migrated(p)),
-		sent.Fields(p.load()), tables.JobsFields(p.runs), []human.Field{primary})
+		sent.Fields(p.load()), p.runsFields(), []human.Field{primary})
 	for _, metric := range r.columns() { // those of a command or an outcome are not among all metrics
 		if f := p.figure(metric); f.Known {
 			fields = append(fields, tables.FigureField(f))
@@ -99,6 +100,17 @@ func (r *Result) mainRow(p Point) tables.Row {
 		heading = p.curve.Name + ", " + heading
 	}
 	return tables.Row{Fields: fields, Heading: heading, Shown: human.Text("verdict", cmp.Or(p.Verdict, "no result")).Fields}
+}
+
+// runsFields returns the columns that a point has in common with a single run.
+func (p *Point) runsFields() []human.Field {
+	if len(p.runs) == 0 {
+		return nil
+	}
+	counts := assess.Counts(p.runs)
+	row := human.Text("system", heads.OfRuns(p.runs[:1])[0].Whole()).
+		With("target_rate_ops_per_s", tables.If(counts.RatePerSec > 0, counts.RatePerSec))
+	return slices.Concat(row.Fields, tables.SetupFields(p.runs[0]), tables.RunsFields(p.runs, counts))
 }
 
 // footnoteCodes returns the footnotes that a point has in the report's tables, as COLUMN:CODE.
