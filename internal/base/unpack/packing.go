@@ -64,6 +64,9 @@ var notUnpacked = []struct{ magic, name, command string }{
 	{"\x89LZO\x00\r\n\x1a\n", "lzop", "lzop -dc"},
 	{"\x1f\x9d", "compress", "uncompress -c"},
 	{"\xff\x06\x00\x00sNaPpY", "snappy", "snzip -dc"},
+	{"\x02\x21\x4c\x18", "the legacy format of lz4", "lz4 -dc"},
+	{"\x50\x2a\x4d\x18", "pzstd", "zstd -dc"},
+	{"\x5d\x00\x00", "lzma", "lzma -dc"},
 }
 
 // bzip2Start matches bzip2's header with the magic number of a block or of the stream's end. The

@@ -221,7 +221,7 @@ func TestKeysThatLookCompressed(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "keys.tar.gz.zip.br")
 	for _, begin := range []string{
 		"x^", "x\x9c", "x\x01", "BZh", "BZh9", "PK", "Rar!", "LZIP", "7z", "ustar", "VCS", "REDIS0011", "key,bytes\n",
-		"]\x00\x00", "\x0b\x02\x80", "\x1b", strings.Repeat("\x00", 2*tarHeaderBytes),
+		"\x0b\x02\x80", "\x1b", strings.Repeat("\x00", 2*tarHeaderBytes),
 	} {
 		for _, keys := range []string{begin, begin + strings.Repeat(":user:1\n", 200)} {
 			if err := os.WriteFile(path, []byte(keys), 0o600); err != nil {
@@ -257,6 +257,9 @@ func TestStreamsAreReadWholeOrFail(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for name, test := range map[string]struct{ data, want string }{
+		"legacy lz4":                    {"\x02\x21\x4c\x18xxxx", "lz4 -dc"},
+		"pzstd":                         {"\x50\x2a\x4d\x18\x04\x00\x00\x00", "zstd -dc"},
+		"lzma":                          {"\x5d\x00\x00\x80\x00", "lzma -dc"},
 		"7-Zip":                         {"7z\xbc\xaf\x27\x1cxxxx", "7z x -so"},
 		"RAR":                           {"Rar!\x1a\x07\x01\x00xxxx", "unrar p"},
 		"xz within zip":                 {zippedBy(t, archives.ZipMethodXz, "a"), "not supported within zip"},
