@@ -84,6 +84,23 @@ func TestStreamsOfDragonflyAreCorrected(t *testing.T) {
 	}
 }
 
+func TestFewStreamsOfRedis62GetTheirRoom(t *testing.T) {
+	for streams, uncorrected := range map[uint64]bool{10: false, 10_000: true} {
+		text := fmt.Sprintf(`{"read":[{"scanned_server":{"product":"Redis","version":"6.2.6"}}],`+
+			`"keys":[20000],"bytes":[20000000],"bytes_told":true,"measured_keys":20000,`+
+			`"types":[{"type":"stream","keys":%d,"bytes":%d},{"type":"string","keys":10000,"bytes":13000000}]}`, streams, 700*streams)
+		f := &partfile.File{Version: 1, Sums: json.RawMessage(text)}
+		var got sums
+		if err := errors.Join(ToCurrent(f), partfile.Decode(f.Sums, &got)); err != nil {
+			t.Fatal(err)
+		}
+		hasRoom := got.Types[0].Bytes > streams*rdb.StreamNodeBytes && got.RoomBytes > 0
+		if got.Uncorrected != uncorrected || hasRoom == uncorrected {
+			t.Errorf("%d streams: want uncorrected %v, or else their room: %s", streams, uncorrected, f.Sums)
+		}
+	}
+}
+
 // A nightly baseline with many short streams must stay of use if they have no groups.
 func TestUsedMemoryLimitsTheUnaskedStreams(t *testing.T) {
 	const corrected = 20000 * rdb.StreamExcessBytes

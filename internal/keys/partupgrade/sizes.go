@@ -35,11 +35,11 @@ func toVersion2(f *partfile.File) error {
 		old.sums.addUnasked()
 		old.sums.addRough()
 	}
-	if model != nil && model.OmitsRoom() {
+	if old.sums.isBeyondCorrection(model) {
 		model = nil
 	}
 	if entries := old.sums.entries(); entries.KeyBytes > 0 {
-		old.sums.addRoom()
+		old.sums.addRoom(model)
 		old.resize(sizing{entries, model})
 	}
 	if excess, known := old.sums.mostExcess(); known {
@@ -117,9 +117,8 @@ func (s *sums) scanner() *rdb.Estimator {
 	}
 }
 
-// markUncorrected marks a file with collections whose correction needs more than it tells. Since Redis
-// 8.6, that is the length and the encoding of each key; on 6.2, the length of each stream.
-// Without names, a file also lacks the classes of its sets.
+// markUncorrected marks a file with collections that cannot be corrected. Without names, a file
+// also lacks the classes of its sets.
 func (f *file) markUncorrected(model *rdb.Estimator) {
 	s := &f.sums
 	for _, in := range s.Read {
@@ -133,10 +132,30 @@ func (f *file) markUncorrected(model *rdb.Estimator) {
 	for _, t := range s.Types {
 		kind := rdb.ParseKind(t.Type)
 		unclearSet := kind == rdb.Set && rdb.ParseEncoding(t.Encoding) == rdb.EncodingUnknown
-		if model.Miscounts(kind) && (model.OmitsRoom() || unclearSet) {
+		if model.Miscounts(kind) && (s.isBeyondCorrection(model) || unclearSet) {
 			s.Uncorrected = true
 		}
 	}
+}
+
+// isBeyondCorrection reports whether the corrections of a scanner need more than a file tells. Since Redis 8.6, they
+// need the length and the encoding of each key. On 6.2, they need to know which streams have their room, if that matters.
+func (s *sums) isBeyondCorrection(model *rdb.Estimator) bool {
+	if model == nil || !model.OmitsRoom() {
+		return false
+	}
+	allBytes := lists.SumOf(s.Types, func(t total) uint64 { return t.Bytes })
+	return model.Miscounts(rdb.List) || footprint.IsNotable(float64(s.streams()*rdb.StreamNodeBytes), float64(allBytes))
+}
+
+// streams returns the number of streams.
+func (s *sums) streams() (keys uint64) {
+	for _, t := range s.Types {
+		if t.Type == rdb.Stream.String() {
+			keys += t.Keys
+		}
+	}
+	return keys
 }
 
 // addUnasked notes how much of a scan's streams may be consumer groups, which version 1 has not corrected. It
@@ -178,7 +197,11 @@ func (s *sums) addRough() {
 }
 
 // addRoom notes the most room that the streams of an RDB file can have. Version 1 counts all of it.
-func (s *sums) addRoom() {
+// The streams of a scan get their room from the model, if the server has left it out.
+func (s *sums) addRoom(model *rdb.Estimator) {
+	if model != nil && model.OmitsRoom() {
+		s.RoomBytes += s.streams() * rdb.StreamNodeBytes
+	}
 	for _, t := range s.Types {
 		if s.Measured == 0 && t.Type == rdb.Stream.String() {
 			s.RoomBytes += min(t.Bytes, t.Keys*rdb.StreamNodeBytes)
