@@ -194,6 +194,7 @@ func checkZip(archive io.Reader) error {
 			return errors.New("a spreadsheet file: save the sheet as CSV (UTF-8)")
 		case strings.HasPrefix(name, "word/"), strings.HasPrefix(name, "ppt/"):
 			return errors.New("an office document: save its text as a plain file")
+		case !holdsData(entry): // it will not be opened
 		case header.Flags&zipEncrypted != 0:
 			return fmt.Errorf("zip: %s is encrypted: unpack it with its password", name)
 		case header.Method == archives.ZipMethodXz: // this decoder takes as much memory as its header asks for
