@@ -70,8 +70,7 @@ func (o *outputFlags) save(r output.Report) error {
 	if o.folder == "" {
 		return nil
 	}
-	// The summary is written once, as csv.
-	has := lists.Where(r.FilledFormats(), func(format string) bool { return format != output.CSVSummary })
+	has := r.FilledFormats()
 	var failed error
 	for _, format := range o.formats {
 		path := filepath.Join(o.folder, o.fileName(format))

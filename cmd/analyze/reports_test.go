@@ -93,10 +93,9 @@ func allFormats(t *testing.T, args ...string) map[string]string {
 		format := cmp.Or(map[string]string{"txt": output.Table, "md": output.Markdown}[ending], ending+table)
 		outputs[format] = readFile(t, filepath.Join(folder, file.Name()))
 	}
-	if stdout != outputs[output.CSV] || outputs[output.CSVSummary] != "" {
-		t.Errorf("want the summary once, in the plain file:\n%s%s", outputs[output.CSV], stdout)
+	if stdout != outputs[output.CSV] || stdout != outputs[output.CSVSummary] {
+		t.Errorf("want the summary in both files:\n%s%s", outputs[output.CSV], stdout)
 	}
-	outputs[output.CSVSummary] = stdout
 	return outputs
 }
 
