@@ -69,7 +69,7 @@ func describe(argument string) *cobra.Command {
 		Use:   shell.Program("server") + " [FILE] [--OPTION VALUE ...]",
 		Short: "Run one node of the built-in server",
 		Long: `One node of slotbench's built-in server, with redis-server's options. FILE is a
-configuration file like redis.conf (-: standard input); options take precedence. Unless told otherwise it keeps no data on disk. It prints "ready addr=HOST:PORT pid=N" when it accepts
+configuration file like redis.conf (-: standard input); options take precedence. Like Redis, it saves snapshots unless it gets --save ''. It prints "ready addr=HOST:PORT pid=N" when it accepts
 connections.`,
 		DisableFlagsInUseLine: true,
 		SilenceUsage:          true,

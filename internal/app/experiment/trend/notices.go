@@ -78,7 +78,7 @@ func (s *Series) leftOutNotices(dates calendar) (notices notice.List) {
 		notices.Add(n)
 	}
 	if n := len(all) - maxLeftOut; n > 0 {
-		notices.Addf(valuesLeftOut, "earlier values are left out for other reasons: see --format csv")
+		notices.Addf(valuesLeftOut, "earlier values are left out for other reasons: see --format csv-runs")
 	}
 	return notices
 }
