@@ -95,7 +95,7 @@ func unmeasuredSummary(c *compare.Comparison, u compare.Unmeasured) []human.Fiel
 		code = tables.TestMissing.Code
 	}
 	row := human.Text("kind", "comparison").With("name", u.Name).With("system", u.Name).With("workload", c.Workload).With("runs", 0).
-		With("notices", code).With("failure", u.Reason)
+		With("verdict", "").With("notices", code).With("failure", u.Reason)
 	return tables.WithGates(row, gate.OfSide(c.Gates, u.Name)).Fields
 }
 
