@@ -71,7 +71,8 @@ func TestOlderSkewsAreNotCompared(t *testing.T) {
 				skew := record["skew"].(map[string]any)
 				skew["keys"] = skew["ops"] // lopsidedLoad has no preload
 				if age == "old" {
-					delete(skew, "method")
+					record["schema"] = 1
+					delete(record, "methods")
 					record["config"].(map[string]any)["key_prefix"] = c.oldPrefix
 				}
 			})
