@@ -10,6 +10,7 @@ import (
 	"slotbench/internal/keys/keyset"
 	"slotbench/internal/redis/product"
 	"slotbench/internal/text/human"
+	"slotbench/internal/text/output"
 )
 
 // Header holds what every report has. Reports embed it.
@@ -77,8 +78,8 @@ func Unmodelled(inputs []keyset.Note) string {
 	return ""
 }
 
-// addTo gives a document the notices and the origin. The rows of its summary get the source,
-// and those of all tables the filter.
+// addTo gives a document the notices and the origin. The rows of its summary get the source
+// and the codes of the notices, and those of all tables the filter.
 func (h *Header) addTo(doc *human.Document) {
 	doc.Notices = notice.Merge(h.Notices, doc.Notices)
 	if len(doc.Sections) > 0 {
@@ -97,12 +98,14 @@ func (h *Header) addTo(doc *human.Document) {
 		doc.Sections[0].Lead = slices.Concat(doc.Sections[0].Lead, human.Say("Filter: "+filter))
 	}
 	for _, t := range doc.NamedTables() {
-		shared := human.Cell{}
-		if t.Name == human.Summary {
-			shared = source
-		}
 		t.Data = lists.Map(t.Data, func(row []human.Field) []human.Field {
-			return slices.Concat(shared.Fields, row, Data("filter", filter).Fields)
+			if t.Name == human.Summary {
+				row = slices.Concat(source.Fields, row)
+				if codes := output.NoticeCodes(doc.Notices); human.FieldNamed(row, codes.Name) == nil {
+					row = append(row, codes)
+				}
+			}
+			return slices.Concat(row, Data("filter", filter).Fields)
 		})
 	}
 }
