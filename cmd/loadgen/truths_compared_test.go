@@ -48,7 +48,7 @@ var comparedTruths = []truth{
 	}},
 	{"far slower but nearer", systems{sysA: {limit(2000), distance(200 * ms)}, sysB: {limit(100)}}, []reading{
 		{line: runLine + "--rate 0 --vs " + sysB + " --runs 1", // the connections that saturate one would time out on the other
-			want: "connections=180..220 limited_by=connections|server bounds=throughput_ops_per_s:at_least| verdict=VALID"},
+			want: "connections=180..220 limited_by=connections|server bounds=throughput_ops_per_s:at_least+value:at_least| verdict=VALID"},
 		{line: sweepLine + sysA + " " + sysB + " --vary value-size=50,100",
 			want: "limited_by=connections|connections|| connections=180..220 " +
 				"bounds=throughput_ops_per_s:at_least+value:at_least|throughput_ops_per_s:at_least+value:at_least||"},

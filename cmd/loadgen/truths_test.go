@@ -43,6 +43,9 @@ const (
 // ofA holds the cells that say what was measured.
 const ofA = "target=reference product=fake version=1 workload=uniform "
 
+// ofTwoShards holds the cells that describe sysA with two primaries and a replica for each.
+const ofTwoShards = "system=fake+1+(2+nodes,+2+replicas) nodes=2 replicas=2 "
+
 // ofFewKeys holds the cells that say what fewKeys sends.
 const ofFewKeys = "keys=300 value_bytes=100 mix=90+%+GET,+10+%+SET popularity=uniform " + plainClients
 
@@ -90,6 +93,10 @@ var truths = []truth{
 		{line: sweepLine + sysA + " " + sysB + " --vary value-size=50,100", loads: replicaReads,
 			want: "throughput_ops_per_s=1000|1000|500|500 change_ratio=||0.5|0.5 limited_by= verdict=VALID " +
 				"hit_share=1 errors_share=0 thread_skew_ratio= p99_delivery_us= p99_undisturbed_us="},
+		{line: sweepLine + sysA + " --nodes 2 --replicas 1 --arrival constant --label k=v --vary rate=200,400",
+			want: "target_rate_ops_per_s=200|400 duration_s=2 requests=400|800 errors=0 verdict_reasons= labels=k=v " + ofTwoShards},
+		{line: searchLine + sysA + " --nodes 2 --replicas 1 --trial 2s --slo p90<10ms", // evenly spaced requests meet no queue
+			want: "target_rate_ops_per_s=900..1010 p50_us=1000 p99_us=1000 p999_us=1000 " + ofTwoShards},
 		{line: searchLine + sysA + " " + sysB + " --slo p90<10ms",
 			want: "peak_ops_per_s=1000|500 capacity_ops_per_s=900..1010|450..505 gate_outcome=held verdict=VALID"},
 		{line: searchLine + sysB + " --slo p90<10ms --searches 2 --hold 2s --nodes 2 --during migrate --migrate 2",
@@ -102,7 +109,7 @@ var truths = []truth{
 		{line: runLine + "-c 1 -P 32", loads: openLoop, // one request at a time would give 50 ops/s
 			want: "p99_us=20200 verdict=VALID"},
 		{line: versusLine + "--primary p50 --quiet=false", loads: openLoop, says: "repetition 2, about ",
-			want:  "p50_us=20100|10100 metric=p50 change_ratio=|0.5 outcome=|better verdict=VALID",
+			want:  "p50_us=20100|10100 metric=p50 unit=us value=20100|10100 change_ratio=|0.5 outcome=|better verdict=VALID",
 			gates: "-55% < p50 < -45%"},
 		{line: runLine + "--rate 0 -c 2 --vs-flag '-P 4' --runs 1",
 			want: "throughput_ops_per_s=100|395"},
@@ -198,7 +205,7 @@ var truths = []truth{
 		{line: runLine + "--cores 16 --rate 0 -c 32 --gate throughput>10k --cannot-tell-exit 4", exit: 4, want: "verdict_reasons=cores_shared"},
 	}},
 	{"scaling that the server or the client stops", systems{sysA: {upToTwo}, sysB: {upToTwo, busyClient}}, []reading{
-		{line: coresLine + sysA, want: "efficiency_ratio=|1|0.5|0.25 limited_by= stopped_by=server",
+		{line: coresLine + sysA, want: "cores=1|2|4|8 efficiency_ratio=|1|0.5|0.25 limited_by= stopped_by=server",
 			concludes: "The server stopped the curve, not loadgen or the keys: it used 2.0 of its 8 CPUs"},
 		{line: coresLine + sysB, want: "efficiency_ratio=|1|0.5|0.25 limited_by=||loadgen|loadgen stopped_by=loadgen",
 			concludes: "loadgen stopped the curve, not the server"},
@@ -289,7 +296,8 @@ var truths = []truth{
 		{line: runLine + "--migrate 5 --pause-probes 5ms", loads: openLoop, // other slots pause only between two probes
 			want: "migration_s=0.01 pause_ms=2"},
 		{line: sweepLine + "--nodes 3 --vary rate=200,400 --arrival constant" + moveKey,
-			want: "migration_s=0.4 p50_outside_us=1000 p99_outside_us=1000 pause_ms=390..420 p99_during_us= max_during_us=1000..410000 " +
+			want: "method=key-by-key moved_slots=1 moved_keys=1 moved_bytes=10 checked_keys=1 " +
+				"migration_s=0.4 p50_outside_us=1000 p99_outside_us=1000 pause_ms=390..420 p99_during_us= max_during_us=1000..410000 " +
 				"throughput_outside_ops_per_s=200|400 throughput_during_ops_per_s=200|400 " + oneMove},
 		{line: runLine + "--migrate 5 --strategy atomic", exit: exitUsage, says: "atomic"},
 		{line: runLine + "--keys 20" + moveKey, loads: openLoop, // one request in twenty waits for the slot

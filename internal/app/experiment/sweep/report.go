@@ -104,10 +104,10 @@ func (r *Result) mainRow(p Point) tables.Row {
 
 // runsFields returns the columns that a point has in common with a single run.
 func (p *Point) runsFields() []human.Field {
-	if len(p.runs) == 0 {
+	if p.Counts == nil {
 		return nil
 	}
-	counts := assess.Counts(p.runs)
+	counts := *p.Counts
 	row := human.Text("system", heads.OfRuns(p.runs[:1])[0].Whole()).
 		With("target_rate_ops_per_s", tables.If(counts.RatePerSec > 0, counts.RatePerSec))
 	return slices.Concat(row.Fields, tables.SetupFields(p.runs[0]), tables.RunsFields(p.runs, counts))
