@@ -150,7 +150,7 @@ func judgeSharing(t *testing.T, command string, uses []counted.Use, declarations
 		t.Logf("%-6s %-24s %7.1f for 1,000 requests, %6.1f on the busiest of %4d; held %5.0f ns; saturates at %6.0f cores",
 			command, place, all, most, len(byPlace[place]), held, cores)
 		switch file, _, _ := strings.Cut(place, ":"); {
-		case file != "store/table.go" && file != "store/shard.go":
+		case file != "internal/store/table.go" && file != "internal/store/shard.go":
 			shared += all
 		case most > sharedLimit+2*all/sharingLoops:
 			t.Errorf("%s: one mutex of %s has %.1f of their %.1f acquisitions for 1,000 requests", command, place, most, all)
