@@ -53,7 +53,11 @@ func TestMovesWithoutSides(t *testing.T) {
 		"too many moves":            {ranges(2, slot.Range{First: 0, Last: 9}), 11, nil},
 		"one node only":             {ranges(1, slot.Range{First: 0, Last: 9}), 1, nil},
 	} {
-		moves, err := newMoveModel(c.topology, targets.Description{}).Moves(&timeline.Event{Slots: c.n})
+		model := newMoveModel(c.topology, targets.Description{})
+		for i, node := range c.topology.Nodes {
+			model.Gone[i] = node.Away
+		}
+		moves, err := model.Moves(&timeline.Event{Slots: c.n})
 		if (err != nil) != (c.want == nil) || !slices.Equal(moves, c.want) {
 			t.Errorf("%s: %v, %v; want %v", name, moves, err, c.want)
 		}
