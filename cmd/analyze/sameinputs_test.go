@@ -155,7 +155,7 @@ func TestAMissingNodeIsInEveryOutput(t *testing.T) {
 	} {
 		expect(t, args, doubt)
 	}
-	expect(t, []string{"size", part, "--node-memory", "1Gi", "--format", "csv"}, ",notices\n", ",missing_keys")
+	expect(t, []string{"size", part, "--node-memory", "1Gi", "--format", "csv"}, ",notices,", ",missing_keys")
 	all := writeKeys(t, keys)
 	week := writeFile(t, "week.json", expect(t, []string{"diff", most, all, "--interval", "1 week", "--format", "json"}))
 	expect(t, []string{"size", all, "--node-memory", "8g", "--growth", week}, "#growth_in_doubt", "OLD: "+doubt)
