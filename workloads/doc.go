@@ -8,8 +8,7 @@
 //
 // [Load] a preset or a file, call [Spec.Compile], and draw requests from
 // [Workload.Stream]. A results.Recorder counts the finished requests, and the fields
-// of its Result are copied into a results.Record. The program
-// internal/lint/testdata/othermodule shows all steps.
+// of its Result are copied into a results.Record.
 //
 // # Design
 //
