@@ -315,7 +315,7 @@ func TestUnknownFormat(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "table, csv, csv-summary, markdown, json or html") {
 		t.Errorf("got error %v, want one that lists the usual formats", err)
 	}
-	for _, format := range AllFormats() {
+	for _, format := range []string{"table", "csv", "csv-summary", "csv-table", "csv-events", "markdown", "json", "html", "hgrm"} {
 		if err := CheckFormat(format); err != nil {
 			t.Error(err)
 		}
