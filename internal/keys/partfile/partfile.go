@@ -79,8 +79,13 @@ func Encode(section any) (json.RawMessage, error) {
 // digest returns a hash of the part's content, without Version and MadeBy.
 func (f *File) digest() (string, error) {
 	head := *f
-	head.Version, head.MadeBy, head.Digest = 0, "", ""
-	head.Sums, head.Templates, head.Top, head.Kinds = nil, nil, nil, nil
+	head.Version = 0
+	head.MadeBy = ""
+	head.Digest = ""
+	head.Sums = nil
+	head.Templates = nil
+	head.Top = nil
+	head.Kinds = nil
 	text, err := Encode(head)
 	if err != nil {
 		return "", err
